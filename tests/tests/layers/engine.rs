@@ -115,7 +115,7 @@ fn a_check_cannot_change_the_plan() {
     let code = code(&sources("engine").join("plan/checks"));
     for part in [
         "DraftPlan",
-        "Graph",
+        "PlanGraph",
         "Dispatcher",
         "PlanReport",
         "Node",

@@ -18,7 +18,7 @@ pub const DENIED: &str = "provider.denied";
 /// Builds the diagnostics for one address, with its secrets removed. They have a path, which
 /// [`locate`] later turns into a position.
 #[derive(Clone)]
-pub(crate) struct Reporter {
+pub(crate) struct DiagnosticReporter {
     pub(crate) address: Address,
     secrets: Secrets,
     sensitive: Vec<Path>,
@@ -27,7 +27,7 @@ pub(crate) struct Reporter {
 /// The operation that a provider is asked for. It is the first part of the codes of its
 /// diagnostics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Phase {
+pub(crate) enum CallPhase {
     Configure,
     Validate,
     Upgrade,
@@ -40,19 +40,19 @@ pub(crate) enum Phase {
     Action,
 }
 
-impl Phase {
+impl CallPhase {
     fn name(self) -> &'static str {
         match self {
-            Phase::Configure => "configure",
-            Phase::Validate => "validate",
-            Phase::Upgrade => "upgrade",
-            Phase::Read => "read",
-            Phase::Import => "import",
-            Phase::Plan => "plan",
-            Phase::Apply => "apply",
-            Phase::Ephemeral => "ephemeral",
-            Phase::Move => "move",
-            Phase::Action => "action",
+            CallPhase::Configure => "configure",
+            CallPhase::Validate => "validate",
+            CallPhase::Upgrade => "upgrade",
+            CallPhase::Read => "read",
+            CallPhase::Import => "import",
+            CallPhase::Plan => "plan",
+            CallPhase::Apply => "apply",
+            CallPhase::Ephemeral => "ephemeral",
+            CallPhase::Move => "move",
+            CallPhase::Action => "action",
         }
     }
 }
@@ -94,7 +94,7 @@ pub(crate) fn some_of(addresses: &[Address]) -> String {
     }
 }
 
-impl Reporter {
+impl DiagnosticReporter {
     pub(crate) fn new(address: &Address) -> Self {
         Self {
             address: address.clone(),
@@ -155,7 +155,7 @@ impl Reporter {
     }
 
     /// Converts a diagnostic from the provider.
-    pub(crate) fn convert(&self, phase: Phase, reported: ProviderDiagnostic) -> Diagnostic {
+    pub(crate) fn convert(&self, phase: CallPhase, reported: ProviderDiagnostic) -> Diagnostic {
         let summary = if reported.summary.is_empty() {
             "the provider gave no reason".to_owned()
         } else {
@@ -166,7 +166,7 @@ impl Reporter {
         } else {
             Diagnostic::warning(format!("{}.warning", phase.name()), summary)
         };
-        let about_import = phase == Phase::Import && reported.path.steps().is_empty();
+        let about_import = phase == CallPhase::Import && reported.path.steps().is_empty();
         let path = if about_import {
             Path::attribute("$import")
         } else {
@@ -242,7 +242,7 @@ impl Reporter {
     /// is an error.
     pub(crate) fn optional<T>(
         &self,
-        phase: Phase,
+        phase: CallPhase,
         called: Called<T>,
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Result<Option<T>, Failed> {
@@ -264,12 +264,12 @@ impl Reporter {
         }
     }
 
-    /// Like [`Reporter::optional`], for a reply that must have a value. `what` says what the
-    /// provider has done, as in "read an object", for the error about a missing value.
+    /// Like [`DiagnosticReporter::optional`], for a reply that must have a value. `what` says what
+    /// the provider has done, as in "read an object", for the error about a missing value.
     pub(crate) fn required<T>(
         &self,
         package: &str,
-        phase: Phase,
+        phase: CallPhase,
         what: &str,
         called: Called<T>,
         diagnostics: &mut Vec<Diagnostic>,

@@ -37,10 +37,10 @@ use self::protection::Protection;
 use self::replay::Replay;
 use crate::engine::Engine;
 use crate::front_end::FrontEnd;
-use crate::front_end::provider_configs::Configuring;
-use crate::front_end::survey::Found;
+use crate::front_end::provider_configs::ProviderSurvey;
+use crate::front_end::survey::SurveyItem;
 use crate::plan::BlockRules;
-use crate::providers::services::Services;
+use crate::providers::services::RunServices;
 use crate::providers::subject::Subject;
 use crate::records::Record;
 use crate::records::addresses::ConfirmedAddresses;
@@ -77,7 +77,7 @@ pub struct Undo {
     warnings: Vec<Diagnostic>,
     /// Errors for the addresses that are left out. The others are undone.
     refused: Vec<Diagnostic>,
-    services: Arc<Services>,
+    services: Arc<RunServices>,
 }
 
 impl FrontEnd for Undo {
@@ -111,11 +111,11 @@ impl Engine<'_> {
         first: TransactionId,
         excludes: &[Address],
     ) -> Result<Undo, Failure> {
-        let services = Services::new(&self.providers, &(Arc::new(Silent) as _));
+        let services = RunServices::new(&self.providers, &(Arc::new(Silent) as _));
         services
             .pool
             .set_addresses(ConfirmedAddresses::read(state)?);
-        let configuring = Configuring::new(self.front_end, state, &services);
+        let configuring = ProviderSurvey::new(self.front_end, state, &services);
         let mut specification = configuring.start()?;
 
         let mut undo = Undo {
@@ -164,19 +164,19 @@ impl Undo {
     /// configures and protects.
     async fn survey(
         &mut self,
-        configuring: Configuring<'_>,
+        configuring: ProviderSurvey<'_>,
         specification: &mut Box<dyn Conversation>,
     ) -> Result<(), Failure> {
         let providers = self.services.pool.providers();
         let collect = |current: &mut CurrentSpecification, found| {
             current.protection.add(providers, &found);
             match found {
-                Found::Instance(instance) => {
+                SurveyItem::Instance(instance) => {
                     if instance.config.is_wholly_known() {
                         current.instances.push(instance);
                     }
                 }
-                Found::Body(body) => {
+                SurveyItem::Body(body) => {
                     if body.kind == Kind::Resource {
                         current
                             .declared

@@ -13,25 +13,25 @@ use pravo_model::Address;
 use pravo_model::provider::ProviderBinding;
 
 use super::request::ApplyRun;
-use crate::front_end::survey::{Found, Known, Survey};
+use crate::front_end::survey::{Known, Survey, SurveyItem};
 use crate::plan::{Content, Work};
-use crate::providers::instances::{self, Instances};
-use crate::providers::pool::{Pool, Slot};
-use crate::providers::services::Services;
+use crate::providers::instances::{self, ProviderInstances};
+use crate::providers::pool::{ProviderPool, ProviderSlot};
+use crate::providers::services::RunServices;
 use crate::run::failure::Failure;
 
 /// Chooses the provider configuration with which each object is deleted.
 pub(super) struct DeletionProviders<'a> {
     content: &'a Content,
     /// The instances as they were before the apply.
-    before: Instances,
+    before: ProviderInstances,
     /// Why a configuration could not be evaluated.
     errors: Vec<Diagnostic>,
 }
 
 impl<'a> DeletionProviders<'a> {
     /// `stored` has the last configurations, from before the plan's findings were written.
-    pub(super) fn new(content: &'a Content, stored: Instances) -> Self {
+    pub(super) fn new(content: &'a Content, stored: ProviderInstances) -> Self {
         Self {
             content,
             before: stored,
@@ -44,7 +44,7 @@ impl<'a> DeletionProviders<'a> {
     pub(super) async fn survey(
         &mut self,
         request: &ApplyRun<'_>,
-        services: &Services,
+        services: &RunServices,
     ) -> Result<(), Failure> {
         let content = self.content;
         let deletes = || {
@@ -74,7 +74,7 @@ impl<'a> DeletionProviders<'a> {
             &mut self.errors,
         );
         let keep = |found| {
-            if let Found::Instance(instance) = found {
+            if let SurveyItem::Instance(instance) = found {
                 self.before.add(instance, None);
             }
         };
@@ -98,11 +98,11 @@ impl<'a> DeletionProviders<'a> {
     /// Fails if the configuration of the instance is not known.
     pub(super) fn slot(
         &self,
-        pool: &Pool,
-        live: &Instances,
+        pool: &ProviderPool,
+        live: &ProviderInstances,
         instance: &Address,
         binding: &ProviderBinding,
-    ) -> Result<Option<Arc<Slot>>, Diagnostic> {
+    ) -> Result<Option<Arc<ProviderSlot>>, Diagnostic> {
         let slot = match &self.content.deleters {
             Some(deleters) if deleters.constant.contains(instance) => match live.at(instance) {
                 None => return Ok(self.before.current_slot(pool, instance, binding)),

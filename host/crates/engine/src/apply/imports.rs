@@ -9,12 +9,12 @@ use pravo_model::imported::ImportedObject;
 use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView, TransactionId};
 
 use crate::plan::Content;
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::records::{Handle, Object, Record};
 
 /// Whether an undo restores this record's object to what it was when it was imported.
-pub(crate) fn is_restorable(pool: &Pool, record: &Record) -> bool {
+pub(crate) fn is_restorable(pool: &ProviderPool, record: &Record) -> bool {
     Subject::of_record(pool, record).is_ok_and(|subject| subject.features().identifies_objects)
 }
 
@@ -59,7 +59,11 @@ pub(crate) struct ImportsToKeep<'r> {
 }
 
 /// Selects the records among `puts` that the plan imports and that an undo can restore.
-pub(crate) fn to_keep<'r>(content: &Content, puts: &'r [Record], pool: &Pool) -> ImportsToKeep<'r> {
+pub(crate) fn to_keep<'r>(
+    content: &Content,
+    puts: &'r [Record],
+    pool: &ProviderPool,
+) -> ImportsToKeep<'r> {
     let mut imported = HashSet::new();
     if !content.adopts_only {
         imported.extend(content.imports.iter().map(|(address, _)| address));

@@ -13,10 +13,10 @@ use super::ApplyRun;
 use crate::plan::{Footprint, Plan};
 use crate::providers::consent::has_unknown_conflicts;
 use crate::providers::instances::stored;
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::records::ledger::{AppliedCode, Extent, Ledger, Protected};
-use crate::records::{Handle, Load, Object, Record};
+use crate::records::{Handle, LoadRecords, Object, Record};
 
 /// Returns the annotations that add a round to its transaction: the updated ledger, and the prior
 /// objects that an undo could not find in the history. Returns none if the round changes nothing.
@@ -26,7 +26,7 @@ pub(super) fn annotations(
     plan: &Plan,
     puts: &[Record],
     state: &dyn StateView,
-    pool: &Pool,
+    pool: &ProviderPool,
     transaction: TransactionId,
 ) -> Result<Vec<Annotation>, StateError> {
     let content = &plan.content;
@@ -177,7 +177,7 @@ fn extent_of(change: &ResourceChange, unforced: Option<&Subject>) -> Extent {
 /// Returns the object that a step starts from, which is that of the `refreshed` record if the plan
 /// has read it. Returns `None` if the history of earlier transactions already has that object.
 fn prior_object(
-    pool: &Pool,
+    pool: &ProviderPool,
     stored: &Record,
     refreshed: Option<&Record>,
     transaction: TransactionId,

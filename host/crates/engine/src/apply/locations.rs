@@ -8,18 +8,18 @@ use pravo_model::{Address, Location};
 
 use super::request::ApplyRun;
 use crate::diagnostics::Failed;
-use crate::front_end::survey::{Found, Known, Survey};
+use crate::front_end::survey::{Known, Survey, SurveyItem};
 use crate::providers::instances::slot_of;
-use crate::providers::pool::{Pool, Slot};
-use crate::providers::services::Services;
-use crate::records::location::{DISPLACED, Mismatch, unknown_account};
+use crate::providers::pool::{ProviderPool, ProviderSlot};
+use crate::providers::services::RunServices;
+use crate::records::location::{DISPLACED, LocationMismatch, unknown_account};
 use crate::run::failure::Failure;
 
 /// Checks the locations of the provider instances whose configurations read nothing, before
 /// anything is changed. The other instances are checked before each of their steps.
 pub(super) async fn check_constant(
     request: &ApplyRun<'_>,
-    services: &Services,
+    services: &RunServices,
 ) -> Result<(), Failure> {
     let planned = &request.plan.content.locations;
     if planned.is_empty() {
@@ -33,7 +33,7 @@ pub(super) async fn check_constant(
         .start(&request.plan.survey_purpose())?;
     let mut instances = Vec::new();
     let keep = |found| {
-        if let Found::Instance(instance) = found {
+        if let SurveyItem::Instance(instance) = found {
             instances.push(instance);
         }
     };
@@ -70,16 +70,18 @@ pub(super) async fn check_constant(
 
 /// Fails unless the provider in `slot` points to the location that `instance` had in the plan.
 pub(super) async fn check(
-    pool: &Pool,
-    slot: &Slot,
+    pool: &ProviderPool,
+    slot: &ProviderSlot,
     instance: &Address,
     planned: &Location,
     diagnostics: &mut Vec<Diagnostic>,
 ) -> Result<(), Failed> {
     let error = match pool.mismatch(slot, planned, diagnostics).await? {
         None => return Ok(()),
-        Some(Mismatch::UnknownAccount(reason)) => unknown_account(instance.as_str(), reason),
-        Some(Mismatch::Different(lines)) => Diagnostic::error(
+        Some(LocationMismatch::UnknownAccount(reason)) => {
+            unknown_account(instance.as_str(), reason)
+        }
+        Some(LocationMismatch::Different(lines)) => Diagnostic::error(
             DISPLACED,
             format!(
                 "{instance} points to a different location than it did when the plan was created"

@@ -65,15 +65,15 @@ pub use self::rounds::Reviewer;
 use self::run::{Applier, VerifiedRecords};
 use self::step::StepContext;
 use crate::plan::{Content, Work};
-use crate::providers::instances::{Instances, stored};
-use crate::providers::pool::Pool;
-use crate::providers::services::Services;
+use crate::providers::instances::{ProviderInstances, stored};
+use crate::providers::pool::ProviderPool;
+use crate::providers::services::RunServices;
 use crate::records::addresses::ConfirmedAddresses;
 use crate::records::attributes::KnownAttributes;
 use crate::records::foreign_changes::ForeignChanges;
 use crate::records::input_files::FileLists;
 use crate::records::renewal;
-use crate::records::{Load, Record};
+use crate::records::{LoadRecords, Record};
 use crate::run::failure::{Failure, state_diagnostic};
 use crate::run::observer::{Operation, RunEvent};
 
@@ -171,7 +171,7 @@ async fn apply_round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
     }
 
     let mut specification = request.engine.front_end.start(&plan.apply_purpose())?;
-    let services = Services::new(&request.engine.providers, &request.engine.observer);
+    let services = RunServices::new(&request.engine.providers, &request.engine.observer);
     services.pool.set_interrupt(&request.engine.interrupt);
     // From here on, the plan is the one that is rebased on whatever other runs have written since.
     let plan = &*Box::pin(stale::check(
@@ -204,7 +204,7 @@ async fn apply_round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
 /// stores the outputs and the provider configurations.
 async fn run_steps(
     request: &ApplyRun<'_>,
-    services: &Arc<Services>,
+    services: &Arc<RunServices>,
     specification: &mut dyn Conversation,
 ) -> Result<AppliedRound, Failure> {
     let content = &request.plan.content;
@@ -219,8 +219,8 @@ async fn run_steps(
     let new_addresses = addresses.update(&*view)?;
     services.pool.set_addresses(addresses);
     let key = view.key();
-    let instances = Instances::new(&*view)?;
-    let mut deleters = DeletionProviders::new(content, Instances::new(&*view)?);
+    let instances = ProviderInstances::new(&*view)?;
+    let mut deleters = DeletionProviders::new(content, ProviderInstances::new(&*view)?);
     let puts = content.unsealed_puts(&key).map_err(Failure::of)?;
     let mut annotations = state_annotations(request, &*view)?;
     let is_encrypted = view.is_encrypted();
@@ -494,7 +494,7 @@ fn report_imports(request: &ApplyRun<'_>) {
 fn instance_changes(
     content: &Content,
     applier: &mut Applier<'_>,
-    pool: &Pool,
+    pool: &ProviderPool,
 ) -> Result<Vec<Change>, Diagnostic> {
     let planned: HashMap<&Address, _> = content.instances.iter().map(|one| (&one.0, one)).collect();
     let changed = applier

@@ -10,7 +10,7 @@ use pravo_model::Address;
 use pravo_model::state::{StateError, StateStore, StateView};
 
 use super::schedule::StepId;
-use crate::records::{Load, Record};
+use crate::records::{LoadRecords, Record};
 use crate::run::failure::state_diagnostic;
 
 /// The number of records that may be written before the view of the state is closed.
@@ -97,7 +97,7 @@ impl<'a> StateOverlay<'a> {
     pub(super) fn instances(&mut self) -> Result<HashSet<Address>, Diagnostic> {
         let records = self
             .view()
-            .and_then(Load::load_all)
+            .and_then(LoadRecords::load_all)
             .map_err(|error| state_diagnostic(&error))?;
         let kept = records
             .into_iter()

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use pravo_model::specification::{Answer, QuestionId};
 use pravo_model::{Address, Path, Value};
 
-use crate::front_end::answers::{self, Answers, UNKNOWN};
+use crate::front_end::answers::{self, PendingAnswers, UNKNOWN};
 use crate::providers::subject::Subject;
 
 /// An object that was created, updated, read or opened.
@@ -20,11 +20,11 @@ pub(super) struct StepResults {
     /// `None` for what failed or was skipped.
     objects: HashMap<Address, Option<ProducedObject>>,
     waiting: HashMap<Address, Vec<(QuestionId, Path)>>,
-    pub(super) answers: Answers,
+    pub(super) answers: PendingAnswers,
 }
 
 impl StepResults {
-    pub(super) fn new(answers: Answers) -> Self {
+    pub(super) fn new(answers: PendingAnswers) -> Self {
         Self {
             objects: HashMap::new(),
             waiting: HashMap::new(),

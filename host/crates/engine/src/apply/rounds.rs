@@ -13,7 +13,7 @@ use super::run::VerifiedRecords;
 use super::{apply_round, in_transaction};
 use crate::diagnostics::some_of;
 use crate::plan::Plan;
-use crate::records::Load;
+use crate::records::LoadRecords;
 use crate::run::failure::Failure;
 use crate::run::options::PlanOptions;
 

@@ -38,13 +38,13 @@ use super::schedule::{Schedule, StepId, StepState};
 use super::step::{StepContext, StepResult};
 use crate::bodies::Body;
 use crate::diagnostics::locate;
-use crate::front_end::answers::{self, Answers, MarkedAnswer};
-use crate::front_end::conversation::{Ending, Participant, converse};
+use crate::front_end::answers::{self, MarkedAnswer, PendingAnswers};
+use crate::front_end::conversation::{ConversationEnd, Participant, converse};
 use crate::plan::BlockRules;
 use crate::proposed::placeholder;
-use crate::providers::functions::{Call, Functions};
-use crate::providers::instances::{self, Instances, unavailable};
-use crate::providers::pool::Slot;
+use crate::providers::functions::{FunctionCall, FunctionCalls};
+use crate::providers::instances::{self, ProviderInstances, unavailable};
+use crate::providers::pool::ProviderSlot;
 use crate::providers::subject::Subject;
 use crate::records::Record;
 use crate::records::fingerprint::Fingerprints;
@@ -55,7 +55,7 @@ use crate::run::failure::state_diagnostic;
 /// The result of a job.
 enum FinishedJob {
     Step(Box<StepResult>),
-    Call(Call, Option<Value>, Vec<Diagnostic>),
+    Call(FunctionCall, Option<Value>, Vec<Diagnostic>),
     Open(Address, Option<ProducedObject>, Vec<Diagnostic>),
 }
 
@@ -69,7 +69,7 @@ pub(super) struct Applier<'a> {
     /// The state's key for fingerprints.
     key: [u8; 32],
     pub(super) overlay: StateOverlay<'a>,
-    pub(super) instances: Instances,
+    pub(super) instances: ProviderInstances,
     deleters: DeletionProviders<'a>,
     schedule: Schedule<'a>,
     /// The steps whose bodies have to be compared with the plan before any step starts.
@@ -222,7 +222,7 @@ impl<'a> Applier<'a> {
         request: &'a ApplyRun<'a>,
         context: Arc<StepContext>,
         key: [u8; 32],
-        instances: Instances,
+        instances: ProviderInstances,
         deleters: DeletionProviders<'a>,
     ) -> Self {
         let content = &request.plan.content;
@@ -241,7 +241,10 @@ impl<'a> Applier<'a> {
             rules: BlockRules::default(),
             awaiting_rules: Vec::new(),
             unopened: HashMap::new(),
-            results: StepResults::new(Answers::new(Functions::new(content.key, &content.calls))),
+            results: StepResults::new(PendingAnswers::new(FunctionCalls::new(
+                content.key,
+                &content.calls,
+            ))),
             due_bodies: HashMap::new(),
             pending_fingerprints: PendingFingerprints::new(content, &key),
             jobs: JoinSet::new(),
@@ -273,7 +276,7 @@ impl<'a> Applier<'a> {
     /// Runs all steps, and then checks their side effects. Errors are collected in `self.applied`.
     pub(super) async fn run(&mut self, specification: &mut dyn Conversation) {
         self.schedule.report_progress(&*self.context.observer);
-        if let Ok(Ending::Invalid(errors)) = converse(specification, self, None).await {
+        if let Ok(ConversationEnd::Invalid(errors)) = converse(specification, self, None).await {
             // A result violated a constraint. The steps that already have their bodies still run.
             self.applied.errors.extend(errors);
             for address in specification.locator().invalid_bodies() {
@@ -337,7 +340,7 @@ impl<'a> Applier<'a> {
 
     /// Returns the provider that manages a record, and the record's subject with all secrets
     /// hidden. Returns `None` if the provider's configuration or the type is not known.
-    fn provider_of(&self, record: &Record) -> Option<(Arc<Slot>, Subject)> {
+    fn provider_of(&self, record: &Record) -> Option<(Arc<ProviderSlot>, Subject)> {
         let pool = &self.context.pool;
         let instance = &record.instance;
         let binding = &record.binding;

@@ -38,15 +38,15 @@ use self::later_runs::LaterRuns;
 use super::ApplyRun;
 use crate::diagnostics::some_of;
 use crate::plan::{Content, Plan, abandoned, instance_digest};
-use crate::providers::pool::Pool;
-use crate::records::{Load, Record};
+use crate::providers::pool::ProviderPool;
+use crate::records::{LoadRecords, Record};
 use crate::run::failure::Failure;
 
 /// Returns the plan as it is to be applied, or fails if it is stale.
 pub(super) async fn check<'p>(
     request: &ApplyRun<'p>,
     specification: &mut dyn Conversation,
-    pool: &Pool,
+    pool: &ProviderPool,
 ) -> Result<Cow<'p, Plan>, Failure> {
     let state = request.store.view()?;
     let mut facts = StalenessFacts {
@@ -103,7 +103,7 @@ fn gather_facts<'p>(
     facts: &mut StalenessFacts,
     plan: &'p Plan,
     state: &dyn StateView,
-    pool: &Pool,
+    pool: &ProviderPool,
 ) -> Result<(Cow<'p, Plan>, Vec<Address>), Failure> {
     let content = &plan.content;
     let later = LaterRuns::read(content, state)?;

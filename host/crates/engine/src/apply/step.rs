@@ -42,8 +42,8 @@ use crate::diagnostics::Failed;
 use crate::objects::guard::CreateGuard;
 use crate::plan::{StepTarget, Work};
 use crate::providers::consent::Consent;
-use crate::providers::pool::{Pool, Running, Slot};
-use crate::providers::services::Services;
+use crate::providers::pool::{ProviderPool, ProviderSlot, RunningProvider};
+use crate::providers::services::RunServices;
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::Fingerprints;
 use crate::records::{Intent, Record};
@@ -58,8 +58,8 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// What all steps of an apply share.
 pub(super) struct StepContext {
-    pub(super) pool: Arc<Pool>,
-    pub(super) services: Arc<Services>,
+    pub(super) pool: Arc<ProviderPool>,
+    pub(super) services: Arc<RunServices>,
     pub(super) recheck: RecheckPlan,
     /// The resources that are replaced by `replace_triggered_by`.
     pub(super) triggered: HashSet<Address>,
@@ -95,7 +95,7 @@ pub(super) struct StepJob {
     pub(super) work: Work,
     pub(super) target: Arc<StepTarget>,
     pub(super) subject: Subject,
-    pub(super) slot: Arc<Slot>,
+    pub(super) slot: Arc<ProviderSlot>,
     /// The body, unless the step is a deletion.
     pub(super) body: Option<Box<Body>>,
     pub(super) fingerprints: Option<Fingerprints>,
@@ -299,7 +299,7 @@ impl<'a> RunningStep<'a> {
     /// written.
     async fn begin(
         &mut self,
-        provider: &Running,
+        provider: &RunningProvider,
         intent: Vec<Change>,
         undo: Vec<Change>,
     ) -> Result<bool, Failed> {

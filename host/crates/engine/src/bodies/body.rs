@@ -13,7 +13,7 @@ use pravo_model::{Address, Dependencies, Path, Value};
 pub(crate) struct Body {
     pub(crate) address: Address,
     pub(crate) kind: Kind,
-    pub(crate) role: Role,
+    pub(crate) role: BodyRole,
     pub(crate) type_name: Arc<str>,
     pub(crate) instance: InstanceId,
     /// The address of the copy through which the body uses its provider instance, if any.
@@ -32,7 +32,7 @@ pub(crate) struct Body {
 
 /// What a body is for, beyond its kind.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Role {
+pub(crate) enum BodyRole {
     #[default]
     Ordinary,
     /// A data source of a `check` block. If it cannot be read, that is only a warning.
@@ -72,7 +72,7 @@ impl Body {
             .references
             .union(&relations.after.without(&self.address));
         if relations.may_fail && self.kind == Kind::Data {
-            self.role = Role::Check;
+            self.role = BodyRole::Check;
         }
     }
 
@@ -113,7 +113,7 @@ impl From<specification::Body> for Body {
             depends_on: body.depends_on,
             reads_failed: body.reads_failed,
             span: body.span,
-            role: Role::Ordinary,
+            role: BodyRole::Ordinary,
             passed_as: None,
             relations: Relations::default(),
         }

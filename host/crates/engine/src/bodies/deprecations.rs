@@ -9,7 +9,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::schema::{AttributeKind, Block, Nesting};
 use pravo_model::{Path, PathStep, Value};
 
-use crate::diagnostics::Reporter;
+use crate::diagnostics::DiagnosticReporter;
 use crate::shape::Shape;
 
 /// Whether a block or something in it is deprecated.
@@ -32,7 +32,7 @@ fn has_deprecated_member(shape: Shape<'_>) -> bool {
 /// Returns a warning for each deprecated part of a block that `config` uses. `name` describes the
 /// block in the messages.
 pub(crate) fn warnings(
-    reporter: &Reporter,
+    reporter: &DiagnosticReporter,
     name: &str,
     block: &Block,
     config: &Value,
@@ -172,7 +172,7 @@ mod tests {
                 ]),
             )])
         };
-        let reporter = Reporter::new(&"a.b".parse().unwrap());
+        let reporter = DiagnosticReporter::new(&"a.b".parse().unwrap());
         let said = |config: &Value| -> Vec<(String, String)> {
             warnings(&reporter, "the type t", &block, config)
                 .into_iter()

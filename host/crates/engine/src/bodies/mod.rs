@@ -12,4 +12,4 @@ pub(crate) mod deprecations;
 pub(crate) mod ignore_changes;
 pub(crate) mod schema_check;
 
-pub(crate) use self::body::{Body, Role};
+pub(crate) use self::body::{Body, BodyRole};

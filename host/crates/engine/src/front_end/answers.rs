@@ -7,8 +7,8 @@ use pravo_model::{Address, Name, Path, Value};
 use pravo_secrets::Secrets;
 
 use crate::bodies::Body;
-use crate::providers::functions::{Call, Functions};
-use crate::providers::pool::Pool;
+use crate::providers::functions::{FunctionCall, FunctionCalls};
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::records::{Record, recorded_marks};
 use crate::secrets::marks;
@@ -35,16 +35,16 @@ impl From<Answer> for MarkedAnswer {
 }
 
 /// The answers that have not been delivered yet, and the function calls that will produce more.
-pub(crate) struct Answers {
+pub(crate) struct PendingAnswers {
     ready: Vec<(QuestionId, MarkedAnswer)>,
-    pub(crate) functions: Functions,
-    calls: Vec<Call>,
+    pub(crate) functions: FunctionCalls,
+    calls: Vec<FunctionCall>,
     /// What a function's messages must not quote.
     secrets: Secrets,
 }
 
-impl Answers {
-    pub(crate) fn new(functions: Functions) -> Self {
+impl PendingAnswers {
+    pub(crate) fn new(functions: FunctionCalls) -> Self {
         Self {
             ready: Vec::new(),
             functions,
@@ -66,7 +66,7 @@ impl Answers {
             } => {
                 self.calls.extend(self.functions.ask(
                     question.id,
-                    Call {
+                    FunctionCall {
                         binding,
                         function,
                         arguments,
@@ -111,14 +111,14 @@ impl Answers {
     }
 
     /// The function calls that are ready to be made.
-    pub(crate) fn take_calls(&mut self) -> Vec<Call> {
+    pub(crate) fn take_calls(&mut self) -> Vec<FunctionCall> {
         std::mem::take(&mut self.calls)
     }
 
     /// Answers the questions that waited for a call, and makes its diagnostics safe to show.
     pub(crate) fn finish_call(
         &mut self,
-        call: &Call,
+        call: &FunctionCall,
         result: Option<Value>,
         diagnostics: &mut Vec<Diagnostic>,
     ) {
@@ -153,7 +153,7 @@ pub(crate) fn from_object(
 /// Answers from a record. Only the requested attribute is decoded, unless its sensitivity depends
 /// on others.
 pub(crate) fn from_record(
-    pool: &Pool,
+    pool: &ProviderPool,
     record: &Record,
     path: &Path,
 ) -> Result<MarkedAnswer, Diagnostic> {

@@ -12,7 +12,7 @@ use pravo_secrets::schema_paths::sensitive_paths;
 use pravo_secrets::{Copies, FRAGMENT, Secrets};
 
 use crate::bodies::Body;
-use crate::front_end::survey::Found;
+use crate::front_end::survey::SurveyItem;
 use crate::secrets::marks;
 
 /// Attributes that say who logs in to a server.
@@ -39,10 +39,10 @@ pub(crate) struct ConfiguredSecrets {
 }
 
 impl ConfiguredSecrets {
-    pub(crate) fn add(&mut self, providers: &dyn Providers, found: &Found) {
+    pub(crate) fn add(&mut self, providers: &dyn Providers, found: &SurveyItem) {
         match found {
-            Found::Instance(instance) => self.add_instance(providers, instance),
-            Found::Body(body) => self.add_body(body),
+            SurveyItem::Instance(instance) => self.add_instance(providers, instance),
+            SurveyItem::Body(body) => self.add_body(body),
         }
     }
 

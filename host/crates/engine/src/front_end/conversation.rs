@@ -16,7 +16,7 @@ use pravo_model::specification::{Group, Instance, InstanceId, Output, Question, 
 use pravo_model::{Address, Value};
 use tokio::runtime::Handle;
 
-use crate::bodies::{Body, Role};
+use crate::bodies::{Body, BodyRole};
 use crate::front_end::answers::MarkedAnswer;
 use crate::run::failure::Failure;
 
@@ -77,7 +77,7 @@ pub(crate) trait Participant: Send {
 }
 
 /// How a conversation ended.
-pub(crate) enum Ending {
+pub(crate) enum ConversationEnd {
     /// Everything is evaluated.
     Complete,
     /// Each side waits for the other.
@@ -87,14 +87,14 @@ pub(crate) enum Ending {
 }
 
 /// The result of one [`Conversation::advance`].
-pub(crate) type Advanced = Result<Batch, Vec<Diagnostic>>;
+pub(crate) type BatchResult = Result<Batch, Vec<Diagnostic>>;
 
 /// Runs a conversation to its end. `ahead` is a first batch that [`overlap`] has already evaluated.
 pub(crate) async fn converse<P: Participant>(
     conversation: &mut dyn Conversation,
     participant: &mut P,
-    mut ahead: Option<Advanced>,
-) -> Result<Ending, P::Error> {
+    mut ahead: Option<BatchResult>,
+) -> Result<ConversationEnd, P::Error> {
     // Whether the batch in `ahead` was evaluated before the latest answers were given.
     let mut outdated = false;
     let mut relations = None;
@@ -104,7 +104,7 @@ pub(crate) async fn converse<P: Participant>(
             events, more, done, ..
         } = match ahead.take().unwrap_or_else(|| conversation.advance()) {
             Ok(batch) => batch,
-            Err(errors) => return Ok(Ending::Invalid(errors)),
+            Err(errors) => return Ok(ConversationEnd::Invalid(errors)),
         };
         let was_empty = events.is_empty();
         let (delivered, next) = overlap(
@@ -112,7 +112,7 @@ pub(crate) async fn converse<P: Participant>(
             || deliver(events, &mut relations, &mut copies, participant),
         );
         if let Some(unsupported) = delivered? {
-            return Ok(Ending::Invalid(vec![unsupported]));
+            return Ok(ConversationEnd::Invalid(vec![unsupported]));
         }
         ahead = next;
 
@@ -132,12 +132,12 @@ pub(crate) async fn converse<P: Participant>(
             continue;
         }
         if done {
-            return Ok(Ending::Complete);
+            return Ok(ConversationEnd::Complete);
         }
         // A front end reports a cycle only instead of an empty batch, so it gets one more turn
         // after a batch with events.
         if was_empty && !conversation.resolve_false_cycles(Needs::Everything) {
-            return Ok(Ending::Stuck);
+            return Ok(ConversationEnd::Stuck);
         }
     }
 }
@@ -199,7 +199,7 @@ fn deliver<P: Participant>(
             Event::Expansion(expansion) => participant.on_expansion(*expansion),
             Event::Warning(warning) => participant.on_warning(*warning),
             Event::Action(action) => participant.on_action(Box::new(Body {
-                role: Role::Action,
+                role: BodyRole::Action,
                 ..copies.resolve(Body::from(*action))
             })),
             Event::Question(question) => participant.on_question(question),
@@ -237,7 +237,7 @@ pub(crate) fn declared_twice(body: &Body) -> Diagnostic {
 pub(crate) fn overlap<'c, T: Send>(
     conversation: Option<&mut (dyn Conversation + 'c)>,
     work: impl FnOnce() -> T + Send,
-) -> (T, Option<Advanced>) {
+) -> (T, Option<BatchResult>) {
     let Some(conversation) = conversation else {
         return (work(), None);
     };

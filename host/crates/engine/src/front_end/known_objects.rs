@@ -9,7 +9,7 @@ use pravo_model::specification::Kind;
 use pravo_model::{Address, Path, Value};
 
 use super::answers::{self, MarkedAnswer, UNKNOWN};
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::records::Record;
 use crate::secrets::marks;
@@ -34,7 +34,7 @@ pub type KnownObjects = BTreeMap<Address, KnownObject>;
 /// Looks up the type of an object without knowing its provider instance. The type does not depend
 /// on the provider's grants, so the binding has none.
 pub(crate) fn subject(
-    pool: &Pool,
+    pool: &ProviderPool,
     address: &Address,
     package: &str,
     kind: Kind,
@@ -65,7 +65,10 @@ impl KnownObject {
     }
 
     /// Decodes the current object of a record. Returns `None` if the record has none.
-    pub(crate) fn of_record(pool: &Pool, record: &Record) -> Result<Option<Self>, Diagnostic> {
+    pub(crate) fn of_record(
+        pool: &ProviderPool,
+        record: &Record,
+    ) -> Result<Option<Self>, Diagnostic> {
         let Some(object) = &record.object else {
             return Ok(None);
         };
@@ -79,7 +82,12 @@ impl KnownObject {
 
     /// Answers a question about `path` in this object. The answer is unknown if the type does not
     /// exist.
-    pub(crate) fn answer(&self, pool: &Pool, address: &Address, path: &Path) -> MarkedAnswer {
+    pub(crate) fn answer(
+        &self,
+        pool: &ProviderPool,
+        address: &Address,
+        path: &Path,
+    ) -> MarkedAnswer {
         let subject = subject(pool, address, &self.provider, self.kind, &self.type_name);
         subject.map_or(UNKNOWN.into(), |subject| {
             answers::from_object(&subject, &self.value, &self.sensitive, path)

@@ -14,17 +14,17 @@ use pravo_model::specification::{InstanceId, Kind};
 use pravo_model::state::StateView;
 use pravo_model::{Address, Dependencies};
 
-use crate::front_end::survey::{Findings, Found, Known, Survey};
+use crate::front_end::survey::{Known, Survey, SurveyFindings, SurveyItem};
 use crate::front_end::{FrontEnd, inspection};
 use crate::providers::instances::PassedInstances;
-use crate::providers::services::Services;
+use crate::providers::services::RunServices;
 use crate::run::failure::Failure;
 
 /// A survey that configures providers. The caller must close the ephemerals of `services`.
-pub(crate) struct Configuring<'a> {
+pub(crate) struct ProviderSurvey<'a> {
     pub(crate) front_end: &'a dyn FrontEnd,
     pub(crate) state: &'a dyn StateView,
-    pub(crate) services: &'a Services,
+    pub(crate) services: &'a RunServices,
     pub(crate) purpose: Purpose,
     /// `false` if data sources must be answered from their records, as with `-refresh=false`.
     pub(crate) reads_data: bool,
@@ -32,8 +32,8 @@ pub(crate) struct Configuring<'a> {
     pub(crate) readers: &'a [Address],
 }
 
-/// The result of [`Configuring::run`].
-pub(crate) struct Configured<T> {
+/// The result of [`ProviderSurvey::run`].
+pub(crate) struct ProviderSurveyResult<T> {
     pub(crate) found: T,
     pub(crate) rules: Vec<BlockRule>,
     pub(crate) passed: PassedInstances,
@@ -44,12 +44,12 @@ pub(crate) struct Configured<T> {
     pub(crate) warnings: Vec<Diagnostic>,
 }
 
-impl<'a> Configuring<'a> {
+impl<'a> ProviderSurvey<'a> {
     /// For a command that needs nothing but the provider instances.
     pub(crate) fn new(
         front_end: &'a dyn FrontEnd,
         state: &'a dyn StateView,
-        services: &'a Services,
+        services: &'a RunServices,
     ) -> Self {
         Self {
             front_end,
@@ -69,30 +69,31 @@ impl<'a> Configuring<'a> {
     /// data sources or ephemerals, this surveys again with those fetched, and collects from
     /// scratch.
     ///
-    /// `specification` must be a new conversation like the one from [`Configuring::start`]. It is
-    /// replaced if a second survey is needed.
+    /// `specification` must be a new conversation like the one from [`ProviderSurvey::start`]. It
+    /// is replaced if a second survey is needed.
     pub(crate) async fn run<T: Default + Send>(
         self,
         specification: &mut Box<dyn Conversation>,
-        collect: impl Fn(&mut T, Found) + Sync,
-    ) -> Result<Configured<T>, Failure> {
+        collect: impl Fn(&mut T, SurveyItem) + Sync,
+    ) -> Result<ProviderSurveyResult<T>, Failure> {
         let survey = || Survey::new(self.state, &self.services.pool, Known::Records);
         let mut found = T::default();
-        let mut needs = Needs::default();
+        let mut needs = ProviderNeeds::default();
         let note = |item| {
             needs.note(&item, self.reads_data);
-            if let Found::Body(body) = &item
+            if let SurveyItem::Body(body) = &item
                 && self.readers.contains(&body.address)
             {
                 needs.of_readers.push(body.references.clone());
             }
             collect(&mut found, item);
         };
-        let Findings { rules, passed, .. } = survey().run(specification.as_mut(), note).await?;
+        let SurveyFindings { rules, passed, .. } =
+            survey().run(specification.as_mut(), note).await?;
         let inputs = needs.inputs();
         let deciding = needs.deciding(specification.locator());
         if inputs.is_empty() && deciding.is_empty() {
-            return Ok(Configured {
+            return Ok(ProviderSurveyResult {
                 found,
                 rules,
                 passed,
@@ -104,7 +105,7 @@ impl<'a> Configuring<'a> {
         let mut found = T::default();
         let mut errors = Vec::new();
         *specification = self.start()?;
-        let Findings { passed, .. } = survey()
+        let SurveyFindings { passed, .. } = survey()
             .fetching(self.services, &inputs, &mut errors)
             .refreshing(&deciding)
             .run(specification.as_mut(), |item| collect(&mut found, item))
@@ -116,7 +117,7 @@ impl<'a> Configuring<'a> {
                 ..error
             })
             .collect();
-        Ok(Configured {
+        Ok(ProviderSurveyResult {
             found,
             rules,
             passed,
@@ -128,9 +129,9 @@ impl<'a> Configuring<'a> {
 
 /// What provider configurations read, and what that reads in turn.
 #[derive(Default)]
-pub(crate) struct Needs {
+pub(crate) struct ProviderNeeds {
     instances: HashMap<InstanceId, Dependencies>,
-    /// See [`Configuring::readers`].
+    /// See [`ProviderSurvey::readers`].
     of_readers: Vec<Dependencies>,
     fetchable: HashMap<Address, Fetchable>,
 }
@@ -144,15 +145,15 @@ struct Fetchable {
     is_pinned: bool,
 }
 
-impl Needs {
+impl ProviderNeeds {
     /// Notes what an instance, an ephemeral or, if `reads_data` is set, a data source depends on.
-    pub(crate) fn note(&mut self, found: &Found, reads_data: bool) {
+    pub(crate) fn note(&mut self, found: &SurveyItem, reads_data: bool) {
         match found {
-            Found::Instance(instance) => {
+            SurveyItem::Instance(instance) => {
                 self.instances
                     .insert(instance.id, instance.dependencies.clone());
             }
-            Found::Body(body)
+            SurveyItem::Body(body)
                 if body.kind == Kind::Ephemeral || (reads_data && body.kind == Kind::Data) =>
             {
                 let fetchable = Fetchable {
@@ -163,7 +164,7 @@ impl Needs {
                 };
                 self.fetchable.insert(body.address.clone(), fetchable);
             }
-            Found::Body(_) => {}
+            SurveyItem::Body(_) => {}
         }
     }
 

@@ -15,18 +15,18 @@ use pravo_model::specification::{Answer, Instance, InstanceId, Kind, Move, Quest
 use pravo_model::state::StateView;
 use pravo_model::{Address, Path, Value};
 
-use crate::bodies::{Body, Role};
+use crate::bodies::{Body, BodyRole};
 use crate::diagnostics::{DEFERRED, Failed};
-use crate::front_end::answers::{self, Answers, MarkedAnswer};
-use crate::front_end::conversation::{Ending, Participant, converse, declared_twice};
+use crate::front_end::answers::{self, MarkedAnswer, PendingAnswers};
+use crate::front_end::conversation::{ConversationEnd, Participant, converse, declared_twice};
 use crate::front_end::known_objects::KnownObjects;
 use crate::front_end::upgraded;
-use crate::providers::functions::{self, Functions};
+use crate::providers::functions::{self, FunctionCalls};
 use crate::providers::instances::PassedInstances;
-use crate::providers::pool::Pool;
-use crate::providers::services::Services;
+use crate::providers::pool::ProviderPool;
+use crate::providers::services::RunServices;
 use crate::providers::subject::Subject;
-use crate::records::{Load, Record};
+use crate::records::{LoadRecords, Record};
 use crate::run::failure::{Failure, state_diagnostic};
 
 /// Where the values of computed attributes come from when a specification is evaluated without a
@@ -40,14 +40,14 @@ pub enum Known {
 }
 
 /// What a survey passes to its caller.
-pub(crate) enum Found {
+pub(crate) enum SurveyItem {
     Instance(Instance),
     Body(Box<Body>),
 }
 
 /// What a survey returns at its end.
 #[derive(Default)]
-pub(crate) struct Findings {
+pub(crate) struct SurveyFindings {
     pub(crate) actions: Vec<Body>,
     pub(crate) rules: Vec<BlockRule>,
     pub(crate) warnings: Vec<Diagnostic>,
@@ -59,7 +59,7 @@ pub(crate) struct Findings {
 /// A survey in progress.
 pub(crate) struct Survey<'a> {
     state: &'a dyn StateView,
-    pool: &'a Pool,
+    pool: &'a ProviderPool,
     known: Known,
     assumed: Option<&'a HashMap<Address, Record>>,
     objects: Option<&'a KnownObjects>,
@@ -78,13 +78,13 @@ pub(crate) struct Survey<'a> {
     to_upgrade: HashMap<Address, Record>,
     upgraded: HashMap<Address, Record>,
     waiting: Vec<(QuestionId, Address, Path)>,
-    answers: Answers,
+    answers: PendingAnswers,
     errors: Vec<Diagnostic>,
 }
 
 /// Reads data sources and opens ephemerals.
 struct Fetcher<'a> {
-    services: &'a Services,
+    services: &'a RunServices,
     /// The addresses to fetch even if they have a record. If this is `None`, data sources without a
     /// record are fetched.
     wanted: Option<&'a HashSet<Address>>,
@@ -92,7 +92,7 @@ struct Fetcher<'a> {
 }
 
 impl<'a> Survey<'a> {
-    pub(crate) fn new(state: &'a dyn StateView, pool: &'a Pool, known: Known) -> Self {
+    pub(crate) fn new(state: &'a dyn StateView, pool: &'a ProviderPool, known: Known) -> Self {
         Self {
             state,
             pool,
@@ -111,7 +111,7 @@ impl<'a> Survey<'a> {
             to_upgrade: HashMap::new(),
             upgraded: HashMap::new(),
             waiting: Vec::new(),
-            answers: Answers::new(Functions::new(state.key(), &[])),
+            answers: PendingAnswers::new(FunctionCalls::new(state.key(), &[])),
             errors: Vec::new(),
         }
     }
@@ -143,7 +143,11 @@ impl<'a> Survey<'a> {
     /// Also reads data sources that have no record and whose values are requested, since they may
     /// decide whether a resource exists. A failure goes to `errors`, and the value stays unknown.
     #[must_use]
-    pub(crate) fn reading(self, services: &'a Services, errors: &'a mut Vec<Diagnostic>) -> Self {
+    pub(crate) fn reading(
+        self,
+        services: &'a RunServices,
+        errors: &'a mut Vec<Diagnostic>,
+    ) -> Self {
         Self {
             fetcher: Some(Fetcher {
                 services,
@@ -159,7 +163,7 @@ impl<'a> Survey<'a> {
     #[must_use]
     pub(crate) fn fetching(
         self,
-        services: &'a Services,
+        services: &'a RunServices,
         wanted: &'a HashSet<Address>,
         errors: &'a mut Vec<Diagnostic>,
     ) -> Self {
@@ -199,20 +203,20 @@ impl<'a> Survey<'a> {
     pub(crate) async fn run(
         self,
         specification: &mut dyn Conversation,
-        found: impl FnMut(Found) + Send,
-    ) -> Result<Findings, Failure> {
+        found: impl FnMut(SurveyItem) + Send,
+    ) -> Result<SurveyFindings, Failure> {
         let mut surveyor = Surveyor {
             survey: self,
             found,
-            findings: Findings::default(),
+            findings: SurveyFindings::default(),
         };
         let Ok(ending) = converse(specification, &mut surveyor, None).await;
         let mut errors = surveyor.survey.errors;
-        if let Ending::Invalid(invalid) = ending {
+        if let ConversationEnd::Invalid(invalid) = ending {
             errors.extend(invalid);
         }
         if errors.is_empty() {
-            Ok(Findings {
+            Ok(SurveyFindings {
                 outdated: surveyor.survey.outdated,
                 ..surveyor.findings
             })
@@ -363,7 +367,7 @@ impl<'a> Survey<'a> {
                 }),
             };
             self.answers.push(question, answer);
-            if body.role != Role::Check {
+            if body.role != BodyRole::Check {
                 errors.extend(
                     diagnostics
                         .into_iter()
@@ -483,15 +487,15 @@ impl Fetcher<'_> {
 struct Surveyor<'a, F> {
     survey: Survey<'a>,
     found: F,
-    findings: Findings,
+    findings: SurveyFindings,
 }
 
-impl<F: FnMut(Found) + Send> Participant for Surveyor<'_, F> {
+impl<F: FnMut(SurveyItem) + Send> Participant for Surveyor<'_, F> {
     type Error = Infallible;
 
     fn on_instance(&mut self, instance: Instance) {
         self.survey.instances.insert(instance.id, instance.clone());
-        (self.found)(Found::Instance(instance));
+        (self.found)(SurveyItem::Instance(instance));
     }
 
     fn on_passed_instance(&mut self, copy: Instance, original: InstanceId) {
@@ -524,7 +528,7 @@ impl<F: FnMut(Found) + Send> Participant for Surveyor<'_, F> {
             survey.bodies.insert(body.address.clone(), (*body).clone());
         }
 
-        (self.found)(Found::Body(body));
+        (self.found)(SurveyItem::Body(body));
     }
 
     fn on_action(&mut self, action: Box<Body>) {

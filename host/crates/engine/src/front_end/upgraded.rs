@@ -4,14 +4,14 @@
 use pravo_model::Path;
 use pravo_model::specification::Kind;
 
-use crate::providers::calls::Calls;
-use crate::providers::pool::Pool;
+use crate::providers::calls::ProviderCalls;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::records::{CurrentObject, Object, Record, marks_after_read};
 
 /// Whether the record of a resource has to be upgraded to answer a question about `path`: it has an
 /// older schema version, and no value there.
-pub(super) fn is_needed(pool: &Pool, record: &Record, path: &Path) -> bool {
+pub(super) fn is_needed(pool: &ProviderPool, record: &Record, path: &Path) -> bool {
     if record.head.kind != Kind::Resource {
         return false;
     }
@@ -25,7 +25,7 @@ pub(super) fn is_needed(pool: &Pool, record: &Record, path: &Path) -> bool {
 
 /// Returns the record's object in today's schema, or `None` if its provider cannot upgrade it
 /// without a configuration.
-pub(super) async fn object(pool: &Pool, record: &Record) -> Option<Object> {
+pub(super) async fn object(pool: &ProviderPool, record: &Record) -> Option<Object> {
     let old = record.object.as_ref()?;
     let diagnostics = &mut Vec::new();
     let subject = Subject::of_record(pool, record)
@@ -35,7 +35,7 @@ pub(super) async fn object(pool: &Pool, record: &Record) -> Option<Object> {
         .for_functions(&record.binding, diagnostics)
         .await
         .ok()?;
-    let mut calls = Calls {
+    let mut calls = ProviderCalls {
         provider: &provider,
         subject: &subject,
         diagnostics,

@@ -15,7 +15,7 @@ use crate::engine::Engine;
 use crate::front_end::conversation::project_outputs;
 use crate::front_end::survey::{Known, Survey};
 use crate::plan::Plan;
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::records::outputs::StoredOutputs;
 use crate::run::failure::Failure;
 
@@ -40,7 +40,7 @@ impl Engine<'_> {
         state: &dyn StateView,
         lock: &str,
     ) -> Result<PlanContext, Failure> {
-        let pool = Pool::new(Arc::clone(&self.providers));
+        let pool = ProviderPool::new(Arc::clone(&self.providers));
         let mut specification = self.front_end.start(&plan.context_purpose())?;
         let inputs = specification.inputs().hashes_for(&plan.content.inputs);
         let content = &plan.content;

@@ -17,19 +17,19 @@ use tokio::task::JoinSet;
 use crate::bodies::Body;
 use crate::diagnostics::Failed;
 use crate::engine::Engine;
-use crate::front_end::provider_configs::{Configured, Configuring};
-use crate::front_end::survey::Found;
-use crate::providers::calls::Calls;
+use crate::front_end::provider_configs::{ProviderSurvey, ProviderSurveyResult};
+use crate::front_end::survey::SurveyItem;
+use crate::providers::calls::ProviderCalls;
 use crate::providers::instances::logins;
-use crate::providers::instances::{self, Instances, stored};
-use crate::providers::pool::{Pool, Slot};
-use crate::providers::services::Services;
+use crate::providers::instances::{self, ProviderInstances, stored};
+use crate::providers::pool::{ProviderPool, ProviderSlot};
+use crate::providers::services::RunServices;
 use crate::providers::subject::Subject;
 use crate::records::Record;
 use crate::records::addresses::ConfirmedAddresses;
 use crate::records::imported::{ImportedLocations, is_synced};
-use crate::records::location::Mismatch;
-use crate::records::{CurrentObject, Handle, LastRead, Load, recorded_marks};
+use crate::records::location::LocationMismatch;
+use crate::records::{CurrentObject, Handle, LastRead, LoadRecords, recorded_marks};
 use crate::run::failure::{Failure, drop_repetitions};
 use crate::run::observer::{Observer, RunEvent};
 use crate::secrets::marks;
@@ -37,7 +37,7 @@ use crate::secrets::marks;
 /// A record to read.
 struct ReadJob {
     subject: Subject,
-    slot: Arc<Slot>,
+    slot: Arc<ProviderSlot>,
     record: Record,
     /// The configured body, for a data source.
     config: Option<Value>,
@@ -136,7 +136,7 @@ async fn compare(request: &DriftRun<'_>) -> Result<(DriftReport, Vec<Change>), F
         .engine
         .providers
         .set_project(request.state.project_id());
-    let services = Services::new(&request.engine.providers, &request.engine.observer);
+    let services = RunServices::new(&request.engine.providers, &request.engine.observer);
     services.pool.load_known_attributes(request.state)?;
     services
         .pool
@@ -152,17 +152,17 @@ async fn compare(request: &DriftRun<'_>) -> Result<(DriftReport, Vec<Change>), F
 /// read.
 async fn compare_all(
     request: &DriftRun<'_>,
-    services: &Services,
+    services: &RunServices,
 ) -> Result<(DriftReport, Vec<Change>), Failure> {
     let pool = &services.pool;
 
     // Evaluate the provider configurations, and keep only the bodies that affect a read or how its
     // result is shown.
-    let configuring = Configuring::new(request.engine.front_end, request.state, services);
+    let configuring = ProviderSurvey::new(request.engine.front_end, request.state, services);
     let mut specification = configuring.start()?;
     let collect = |(instances, bodies): &mut (Vec<_>, HashMap<Address, Body>), found| match found {
-        Found::Instance(instance) => instances.push(instance),
-        Found::Body(body)
+        SurveyItem::Instance(instance) => instances.push(instance),
+        SurveyItem::Body(body)
             if body.kind == Kind::Data
                 || !body.sensitive.is_empty()
                 || body.meta.ignore_changes != IgnoreChanges::None
@@ -170,16 +170,16 @@ async fn compare_all(
         {
             _ = bodies.insert(body.address.clone(), *body)
         }
-        Found::Body(_) => {}
+        SurveyItem::Body(_) => {}
     };
-    let Configured {
+    let ProviderSurveyResult {
         found: (current, bodies),
         warnings,
         ..
     } = configuring.run(&mut specification, collect).await?;
     logins::check(pool.providers(), request.state, &current, &[])
         .map_err(|failure| Failure::new(failure.diagnostics, specification.sources().clone()))?;
-    let mut instances = Instances::new(request.state)?;
+    let mut instances = ProviderInstances::new(request.state)?;
     for instance in current {
         instances.add(instance, None);
     }
@@ -237,7 +237,8 @@ async fn compare_all(
             Some(Ok(read)) if is_synced && read.job.record.lacks_location() => unlocated.push(read),
             Some(Ok(read)) => {
                 let instance = &read.job.record.instance;
-                if let Some(mismatch) = read.diagnostics.iter().find_map(Mismatch::of_error) {
+                if let Some(mismatch) = read.diagnostics.iter().find_map(LocationMismatch::of_error)
+                {
                     displaced.insert(instance.clone(), mismatch);
                 }
                 if read.objects.is_ok() && read.job.config.is_none() {
@@ -270,7 +271,7 @@ async fn compare_all(
         } else {
             report
                 .errors
-                .push(Mismatch::not_found().about(&record.address));
+                .push(LocationMismatch::not_found().about(&record.address));
         }
     }
 
@@ -285,7 +286,7 @@ async fn compare_all(
 }
 
 /// Whether the type of a body has attributes that override the location of its provider.
-fn may_set_location(pool: &Pool, instances: &[Instance], body: &Body) -> bool {
+fn may_set_location(pool: &ProviderPool, instances: &[Instance], body: &Body) -> bool {
     let instance = instances.iter().rfind(|one| one.id == body.instance);
     let body_type = instance.and_then(|instance| {
         let package = &instance.binding.package;
@@ -297,7 +298,7 @@ fn may_set_location(pool: &Pool, instances: &[Instance], body: &Body) -> bool {
 
 /// Whether an object is missing or different, and its record has no location to confirm that this
 /// is the right place to look.
-fn is_doubtful(pool: &Pool, imported: &ImportedLocations, finished: &FinishedRead) -> bool {
+fn is_doubtful(pool: &ProviderPool, imported: &ImportedLocations, finished: &FinishedRead) -> bool {
     let read = &finished.job;
     let is_as_imported = || {
         read.slot
@@ -319,8 +320,8 @@ fn is_doubtful(pool: &Pool, imported: &ImportedLocations, finished: &FinishedRea
 /// configuration is not known gets an error in the `report` instead.
 fn read_jobs(
     request: &DriftRun<'_>,
-    pool: &Pool,
-    instances: &Instances,
+    pool: &ProviderPool,
+    instances: &ProviderInstances,
     bodies: &HashMap<Address, Body>,
     report: &mut DriftReport,
 ) -> Result<Vec<ReadJob>, Failure> {
@@ -393,7 +394,11 @@ fn read_jobs(
 }
 
 /// Runs one read as a task of its own.
-async fn run_read(pool: Arc<Pool>, observer: Arc<dyn Observer>, job: ReadJob) -> FinishedRead {
+async fn run_read(
+    pool: Arc<ProviderPool>,
+    observer: Arc<dyn Observer>,
+    job: ReadJob,
+) -> FinishedRead {
     let mut diagnostics = Vec::new();
     let objects = read_object(&pool, &*observer, &job, &mut diagnostics).await;
     FinishedRead {
@@ -405,7 +410,7 @@ async fn run_read(pool: Arc<Pool>, observer: Arc<dyn Observer>, job: ReadJob) ->
 
 /// Reads a resource's object or a data source. Returns the recorded object and the current one.
 async fn read_object(
-    pool: &Pool,
+    pool: &ProviderPool,
     observer: &dyn Observer,
     read: &ReadJob,
     diagnostics: &mut Vec<Diagnostic>,
@@ -415,7 +420,7 @@ async fn read_object(
     pool.check_location(&read.slot, &read.record, diagnostics)
         .await?;
     let provider = pool.get(&read.slot, diagnostics).await?;
-    let mut calls = Calls {
+    let mut calls = ProviderCalls {
         provider: &provider,
         subject,
         diagnostics,
@@ -451,7 +456,7 @@ async fn read_object(
 
 /// Adds the result of a read to the `report`, and the change that would accept it to `changes`.
 fn add_to_report(
-    pool: &Pool,
+    pool: &ProviderPool,
     read: FinishedRead,
     report: &mut DriftReport,
     changes: &mut Vec<Change>,

@@ -17,12 +17,12 @@ use crate::bodies::schema_check::check_config;
 use crate::diagnostics::locate;
 use crate::engine::Engine;
 use crate::front_end::answers::{MarkedAnswer, UNKNOWN};
-use crate::front_end::conversation::{Ending, Participant, converse};
+use crate::front_end::conversation::{ConversationEnd, Participant, converse};
 use crate::front_end::known_objects::KnownObjects;
-use crate::front_end::survey::{Findings, Found, Known, Survey};
+use crate::front_end::survey::{Known, Survey, SurveyFindings, SurveyItem};
 use crate::front_end::{FrontEnd, inspection};
-use crate::plan::{Graph, cycle_through};
-use crate::providers::pool::Pool;
+use crate::plan::{PlanGraph, cycle_through};
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::run::failure::Failure;
 
@@ -87,7 +87,7 @@ impl<'a> Evaluation<'a> {
     pub async fn instances_and_failure(self) -> (Vec<Instance>, Option<Failure>) {
         let mut instances = Vec::new();
         let keep = |found| {
-            if let Found::Instance(instance) = found {
+            if let SurveyItem::Instance(instance) = found {
                 instances.push(instance);
             }
         };
@@ -127,8 +127,8 @@ impl<'a> Evaluation<'a> {
         self.engine.front_end.start(&self.purpose())
     }
 
-    pub(crate) fn new_pool(&self) -> Arc<Pool> {
-        Pool::new(Arc::clone(&self.engine.providers))
+    pub(crate) fn new_pool(&self) -> Arc<ProviderPool> {
+        ProviderPool::new(Arc::clone(&self.engine.providers))
     }
 
     /// Runs a conversation that was started for [`Evaluation::purpose`], and passes each instance
@@ -137,22 +137,22 @@ impl<'a> Evaluation<'a> {
     pub(crate) async fn run(
         &self,
         specification: &mut dyn Conversation,
-        pool: &Pool,
-        mut keep: impl FnMut(Found) + Send,
-    ) -> Result<Findings, Failure> {
+        pool: &ProviderPool,
+        mut keep: impl FnMut(SurveyItem) + Send,
+    ) -> Result<SurveyFindings, Failure> {
         let mut instances = HashMap::new();
         let mut problems: Vec<Diagnostic> = Vec::new();
-        let mut graph = Graph::default();
+        let mut graph = PlanGraph::default();
 
         let survey = Survey::new(self.state, pool, self.known).with_objects(self.objects);
         let findings = survey
             .run(specification, |found| match found {
-                Found::Instance(instance) => {
+                SurveyItem::Instance(instance) => {
                     let binding = Arc::new(instance.binding.clone());
                     instances.insert(instance.id, (binding, instance.dependencies.clone()));
-                    keep(Found::Instance(instance));
+                    keep(SurveyItem::Instance(instance));
                 }
-                Found::Body(body) => {
+                SurveyItem::Body(body) => {
                     let Some((binding, configuration)) = instances.get(&body.instance) else {
                         return;
                     };
@@ -165,7 +165,7 @@ impl<'a> Evaluation<'a> {
                             .union(configuration)
                             .without(&body.address),
                     );
-                    keep(Found::Body(body));
+                    keep(SurveyItem::Body(body));
                 }
             })
             .await?;
@@ -182,7 +182,7 @@ impl<'a> Evaluation<'a> {
 
 /// Checks a body against the schema of its type, without starting a provider.
 fn check(
-    pool: &Pool,
+    pool: &ProviderPool,
     binding: &Arc<pravo_model::provider::ProviderBinding>,
     body: &Body,
 ) -> Vec<Diagnostic> {
@@ -216,7 +216,7 @@ pub fn for_each_body(
     )
     .now_or_never();
     match ending {
-        Some(Ok(Ending::Invalid(errors))) => {
+        Some(Ok(ConversationEnd::Invalid(errors))) => {
             Err(Failure::new(errors, specification.sources().clone()))
         }
         _ => Ok(()),

@@ -9,7 +9,7 @@ use pravo_model::state::StateView;
 use crate::engine::Engine;
 use crate::front_end::known_objects::{KnownObject, KnownObjects, subject};
 use crate::plan::Plan;
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::run::failure::Failure;
 
 impl Engine<'_> {
@@ -22,7 +22,7 @@ impl Engine<'_> {
         state: &dyn StateView,
         plan: Option<&Plan>,
     ) -> Result<KnownObjects, Failure> {
-        let pool = Pool::new(Arc::clone(&self.providers));
+        let pool = ProviderPool::new(Arc::clone(&self.providers));
         let unchanged = Plan::default();
         let plan = plan.unwrap_or(&unchanged);
         let mut records = plan.prior_records(state)?;
@@ -47,7 +47,7 @@ impl Engine<'_> {
 }
 
 /// The object that a planned change leads to.
-fn of_change(pool: &Pool, change: &ResourceChange) -> Result<KnownObject, Diagnostic> {
+fn of_change(pool: &ProviderPool, change: &ResourceChange) -> Result<KnownObject, Diagnostic> {
     let subject = subject(
         pool,
         &change.address,

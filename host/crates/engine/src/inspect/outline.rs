@@ -15,7 +15,7 @@ use pravo_model::{Address, Name, Path, PathStep, Value};
 
 use crate::front_end::configured_secrets::{LOGINS, USERS};
 use crate::front_end::conversation::{project_outputs, read_output};
-use crate::front_end::survey::Found;
+use crate::front_end::survey::SurveyItem;
 use crate::inspect::evaluate::{Evaluation, Wanted};
 use crate::plan::{PUBLISH, Plan};
 use crate::records::location::detail_differences;
@@ -56,8 +56,8 @@ impl Evaluation<'_> {
         let mut instances = HashMap::new();
         let mut bodies = Vec::new();
         let keep = |found| match found {
-            Found::Instance(instance) => _ = instances.insert(instance.id, instance),
-            Found::Body(body) => bodies.push(Body::from(*body)),
+            SurveyItem::Instance(instance) => _ = instances.insert(instance.id, instance),
+            SurveyItem::Body(body) => bodies.push(Body::from(*body)),
         };
         let mut purpose = self.purpose();
         // Two outlines must not differ only because time has passed.

@@ -8,7 +8,7 @@ use super::evaluate::Evaluation;
 use super::unapplied::ConfiguredResources;
 use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::conversation::{project_outputs, read_output};
-use crate::front_end::survey::Found;
+use crate::front_end::survey::SurveyItem;
 use crate::run::failure::Failure;
 
 impl Evaluation<'_> {
@@ -56,7 +56,7 @@ impl Evaluation<'_> {
         &self,
         specification: &mut dyn Conversation,
         path: Option<&str>,
-        mut keep: impl FnMut(Found) + Send,
+        mut keep: impl FnMut(SurveyItem) + Send,
     ) -> Result<Output, Failure> {
         let pool = self.new_pool();
         let mut secrets = ConfiguredSecrets::default();

@@ -11,14 +11,14 @@ use pravo_model::state::{StateError, StateView};
 use pravo_model::{Address, Type, Value, json};
 
 use crate::bodies::schema_check::check_config;
-use crate::diagnostics::{Failed, Phase};
+use crate::diagnostics::{CallPhase, Failed};
 use crate::engine::Engine;
-use crate::front_end::provider_configs::{Configured, Configuring};
-use crate::front_end::survey::Found;
-use crate::providers::pool::Pool;
-use crate::providers::services::Services;
+use crate::front_end::provider_configs::{ProviderSurvey, ProviderSurveyResult};
+use crate::front_end::survey::SurveyItem;
+use crate::providers::pool::ProviderPool;
+use crate::providers::services::RunServices;
 use crate::providers::subject::Subject;
-use crate::records::{Load, Record};
+use crate::records::{LoadRecords, Record};
 use crate::run::failure::Failure;
 use crate::run::observer::Silent;
 
@@ -66,7 +66,7 @@ impl Engine<'_> {
             instance,
             list,
         };
-        let services = Services::new(&request.engine.providers, &(Arc::new(Silent) as _));
+        let services = RunServices::new(&request.engine.providers, &(Arc::new(Silent) as _));
         let listing = run(&request, &services).await;
         let warnings = services.ephemerals.close().await;
         listing.map(|listing| Listing {
@@ -77,15 +77,15 @@ impl Engine<'_> {
 }
 
 /// Configures the providers, lists the objects, and pairs each object with its record.
-async fn run(request: &QueryRun<'_>, services: &Services) -> Result<Listing, Failure> {
-    let configuring = Configuring::new(request.engine.front_end, request.state, services);
+async fn run(request: &QueryRun<'_>, services: &RunServices) -> Result<Listing, Failure> {
+    let configuring = ProviderSurvey::new(request.engine.front_end, request.state, services);
     let mut specification = configuring.start()?;
     let collect = |instances: &mut Vec<_>, found| {
-        if let Found::Instance(instance) = found {
+        if let SurveyItem::Instance(instance) = found {
             instances.push(instance);
         }
     };
-    let Configured {
+    let ProviderSurveyResult {
         found: instances,
         warnings: mut diagnostics,
         ..
@@ -214,7 +214,7 @@ fn choose_instance(
 /// its configuration if the provider can derive one.
 async fn list(
     request: &QueryRun<'_>,
-    pool: &Pool,
+    pool: &ProviderPool,
     instance: &Instance,
     schema: &ProviderSchema,
     recognition: &Recognition,
@@ -243,7 +243,7 @@ async fn list(
     list.include_objects |= matches!(recognition, Recognition::Attributes(_));
     let mut objects = slot.reporter.required(
         package,
-        Phase::Read,
+        CallPhase::Read,
         "listed",
         provider.list(type_name, &list).await,
         diagnostics,
@@ -253,7 +253,7 @@ async fn list(
         if let Some(config) = slot
             .reporter
             .optional(
-                Phase::Read,
+                CallPhase::Read,
                 provider.generate_config(type_name, &object.value).await,
                 diagnostics,
             )?

@@ -5,9 +5,9 @@ use pravo_diag::Diagnostic;
 use pravo_model::specification::Instance;
 
 use super::evaluate::Evaluation;
-use crate::front_end::provider_configs::Needs;
-use crate::front_end::survey::{Found, Survey};
-use crate::providers::services::Services;
+use crate::front_end::provider_configs::ProviderNeeds;
+use crate::front_end::survey::{Survey, SurveyItem};
+use crate::providers::services::RunServices;
 use crate::run::failure::Failure;
 
 impl Evaluation<'_> {
@@ -22,13 +22,13 @@ impl Evaluation<'_> {
         self,
         is_selected: impl Fn(&Instance) -> bool + Sync,
     ) -> Result<(Vec<Instance>, Vec<Diagnostic>), Failure> {
-        let services = Services::new(&self.engine.providers, &self.engine.observer);
+        let services = RunServices::new(&self.engine.providers, &self.engine.observer);
         let survey = || Survey::new(self.state, &services.pool, self.known);
-        let mut needs = Needs::default();
+        let mut needs = ProviderNeeds::default();
         let mut selected = Vec::new();
         let note = |found| {
             needs.note(&found, true);
-            if let Found::Instance(instance) = found
+            if let SurveyItem::Instance(instance) = found
                 && is_selected(&instance)
             {
                 selected.push(instance.id);
@@ -43,7 +43,7 @@ impl Evaluation<'_> {
             return Ok((instances, errors));
         }
         let keep = |found| {
-            if let Found::Instance(instance) = found
+            if let SurveyItem::Instance(instance) = found
                 && is_selected(&instance)
             {
                 instances.push(instance);

@@ -14,44 +14,44 @@ use pravo_model::{Address, Name};
 use crate::bodies::Body;
 use crate::bodies::ignore_changes::ignore_changes;
 use crate::diagnostics::some_of;
-use crate::front_end::survey::Found;
+use crate::front_end::survey::SurveyItem;
 use crate::proposed::proposed_new;
-use crate::providers::instances::{self, Instances};
-use crate::providers::pool::Pool;
+use crate::providers::instances::{self, ProviderInstances};
+use crate::providers::pool::ProviderPool;
 use crate::records::addresses::ConfirmedAddresses;
-use crate::records::fingerprint::Match;
-use crate::records::{Load, Record};
+use crate::records::fingerprint::FingerprintMatch;
+use crate::records::{LoadRecords, Record};
 use crate::run::failure::Failure;
 
 /// The resources of a specification, to be compared with their records.
 pub(super) struct ConfiguredResources<'a> {
     state: &'a dyn StateView,
-    pool: Arc<Pool>,
-    instances: Instances,
+    pool: Arc<ProviderPool>,
+    instances: ProviderInstances,
     bodies: BTreeMap<Address, Box<Body>>,
 }
 
 impl<'a> ConfiguredResources<'a> {
-    pub(super) fn new(state: &'a dyn StateView, pool: Arc<Pool>) -> Result<Self, Failure> {
+    pub(super) fn new(state: &'a dyn StateView, pool: Arc<ProviderPool>) -> Result<Self, Failure> {
         pool.set_addresses(ConfirmedAddresses::read(state)?);
         Ok(Self {
             state,
             pool,
-            instances: Instances::new(state)?,
+            instances: ProviderInstances::new(state)?,
             bodies: BTreeMap::new(),
         })
     }
 
-    pub(super) fn add(&mut self, found: Found) {
+    pub(super) fn add(&mut self, found: SurveyItem) {
         match found {
-            Found::Instance(instance) => {
+            SurveyItem::Instance(instance) => {
                 let hash = instances::fingerprint(&self.state.key(), &self.pool, &instance);
                 self.instances.add(instance, hash.ok().flatten());
             }
-            Found::Body(body) if body.kind == Kind::Resource && !body.is_read_back() => {
+            SurveyItem::Body(body) if body.kind == Kind::Resource && !body.is_read_back() => {
                 self.bodies.insert(body.address.clone(), body);
             }
-            Found::Body(_) => {}
+            SurveyItem::Body(_) => {}
         }
     }
 
@@ -121,7 +121,7 @@ impl<'a> ConfiguredResources<'a> {
             })
             .flatten();
         if let Some(applied) = record.and_then(|one| one.head.fingerprint)
-            && fingerprints.any(|now| now.compare(applied).0 != Match::Different)
+            && fingerprints.any(|now| now.compare(applied).0 != FingerprintMatch::Different)
         {
             return None;
         }

@@ -9,12 +9,12 @@ use pravo_model::provider::Subject as Checked;
 use pravo_model::specification::Instance;
 
 use crate::bodies::Body;
-use crate::diagnostics::{Failed, Phase, locate};
-use crate::front_end::survey::{Findings, Found};
+use crate::diagnostics::{CallPhase, Failed, locate};
+use crate::front_end::survey::{SurveyFindings, SurveyItem};
 use crate::inspect::evaluate::Evaluation;
-use crate::providers::calls::Calls;
-use crate::providers::instances::{self, Instances, ProviderInstance};
-use crate::providers::pool::Pool;
+use crate::providers::calls::ProviderCalls;
+use crate::providers::instances::{self, ProviderInstance, ProviderInstances};
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::run::failure::Failure;
 use crate::shape::Shape;
@@ -49,21 +49,21 @@ impl Evaluation<'_> {
         specification: &mut dyn Conversation,
     ) -> Result<Vec<Diagnostic>, Failure> {
         let pool = self.new_pool();
-        let mut instances = Instances::default();
+        let mut instances = ProviderInstances::default();
         let mut ids = Vec::new();
         let mut bodies = Vec::new();
-        let Findings {
+        let SurveyFindings {
             actions,
             warnings,
             passed,
             ..
         } = self
             .run(specification, &pool, |found| match found {
-                Found::Instance(instance) => {
+                SurveyItem::Instance(instance) => {
                     ids.push(instance.id);
                     instances.add(instance, None);
                 }
-                Found::Body(body) => bodies.push((body, false)),
+                SurveyItem::Body(body) => bodies.push((body, false)),
             })
             .await?;
 
@@ -106,7 +106,7 @@ impl Evaluation<'_> {
 
 /// Has an unconfigured provider validate the configuration of an instance.
 async fn check_instance(
-    pool: &Pool,
+    pool: &ProviderPool,
     provider: &ProviderInstance,
     diagnostics: &mut Vec<Diagnostic>,
 ) -> Result<(), Failed> {
@@ -136,14 +136,14 @@ async fn check_instance(
     };
     instances::slot(pool, provider)
         .reporter
-        .optional(Phase::Validate, called, diagnostics)
+        .optional(CallPhase::Validate, called, diagnostics)
         .map(drop)
 }
 
 /// Has an unconfigured provider validate the body of a resource, a data source, an ephemeral or an
 /// action. Returns its errors and warnings.
 async fn check_body(
-    pool: &Pool,
+    pool: &ProviderPool,
     provider: &ProviderInstance,
     body: &Body,
     is_action: bool,
@@ -166,7 +166,7 @@ async fn check_body(
         )
         .await
     {
-        let mut calls = Calls {
+        let mut calls = ProviderCalls {
             provider: &started,
             subject: &subject,
             diagnostics: &mut diagnostics,

@@ -20,8 +20,8 @@ use super::placement::Placement;
 use super::rule::{Ours, Theirs, Winner, interruptions, settled_deletions, unread, winner};
 use super::{Fate, ForeignProviders, ForeignRecord, Migration, PARALLELISM, convert};
 use crate::engine::Engine;
-use crate::providers::pool::Pool;
-use crate::records::{Load as _, Record};
+use crate::providers::pool::ProviderPool;
+use crate::records::{LoadRecords as _, Record};
 use crate::run::failure::Failure;
 
 /// What Terraform has changed at one of pravo's addresses.
@@ -56,7 +56,7 @@ impl Engine<'_> {
         providers: &ForeignProviders,
         was_exported: bool,
     ) -> Result<Migration, Failure> {
-        let pool = Pool::new(Arc::clone(&self.providers));
+        let pool = ProviderPool::new(Arc::clone(&self.providers));
         let placement =
             Placement::find(self.front_end, &pool, state, foreign, Some(providers)).await?;
 

@@ -9,9 +9,9 @@ use pravo_model::{Address, Dependencies, Path, Value};
 use super::placement::RecordPlace;
 use super::{ForeignRecord, Objects};
 use crate::diagnostics::Failed;
-use crate::providers::calls::Calls;
+use crate::providers::calls::ProviderCalls;
 use crate::providers::instances::ProviderInstance;
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::records::CurrentObject;
 use crate::records::{Deposed, Handle, Head, LastRead, Object, Record};
@@ -81,7 +81,7 @@ fn unlocated(foreign: &state::Object) -> Object {
 
 /// The record with all its objects in the provider's current schema.
 pub(super) async fn upgraded(
-    pool: &Pool,
+    pool: &ProviderPool,
     known: &ProviderInstance,
     mut record: Record,
     diagnostics: &mut Vec<Diagnostic>,
@@ -116,7 +116,7 @@ pub(super) async fn upgraded(
 
 /// Decodes a foreign object. That of a resource is upgraded by its provider.
 async fn upgraded_value(
-    pool: &Pool,
+    pool: &ProviderPool,
     known: &ProviderInstance,
     subject: &Subject,
     object: &Object,
@@ -140,7 +140,7 @@ async fn upgraded_value(
             diagnostics,
         )
         .await?;
-    Calls {
+    ProviderCalls {
         provider: &provider,
         subject,
         diagnostics,

@@ -10,7 +10,7 @@ use pravo_model::state::{StateView, TransactionId};
 use super::object_key::{Digest, ObjectKey};
 use super::placement::{Placement, RecordPlace};
 use super::{Fate, ForeignRecord, refusal};
-use crate::records::{Load, Record};
+use crate::records::{LoadRecords, Record};
 use crate::run::failure::Failure;
 
 pub(super) struct ExistingObjects {

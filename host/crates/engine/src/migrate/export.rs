@@ -13,9 +13,9 @@ use super::placement::Placement;
 use crate::bodies;
 use crate::bodies::ignore_changes::ignored_differences;
 use crate::engine::Engine;
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
-use crate::records::{self, Load};
+use crate::records::{self, LoadRecords};
 use crate::run::failure::Failure;
 use crate::secrets::marks;
 
@@ -68,7 +68,7 @@ impl Engine<'_> {
     /// If the specification is invalid, or the state cannot be read.
     #[doc(hidden)]
     pub async fn export(&self, state: &dyn StateView) -> Result<Vec<Exported>, Failure> {
-        let pool = Pool::new(Arc::clone(&self.providers));
+        let pool = ProviderPool::new(Arc::clone(&self.providers));
         let records = state.load_all()?;
         let (Placement { mut bodies, .. }, outcome) =
             Placement::survey(self.front_end, &pool, state, &HashMap::new()).await?;
@@ -98,7 +98,7 @@ impl Engine<'_> {
 
 /// The sensitive paths of the recorded values that `ignore_changes` puts in place of the body's
 /// values.
-fn ignored_marks(pool: &Pool, body: &bodies::Body, record: &records::Record) -> Vec<Path> {
+fn ignored_marks(pool: &ProviderPool, body: &bodies::Body, record: &records::Record) -> Vec<Path> {
     let mut kept = records::recorded_marks(Some(record)).to_vec();
     if !kept.is_empty()
         && let Ok(subject) = Subject::of_stored_type(pool, record)

@@ -37,7 +37,7 @@ pub use self::mirror::Mirror;
 use self::placement::{Placement, RecordPlace};
 pub use crate::compat::migrate;
 use crate::engine::Engine;
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::records::Record;
 use crate::run::failure::Failure;
 
@@ -153,7 +153,7 @@ impl Engine<'_> {
         foreign: &[ForeignRecord],
         providers: Option<&ForeignProviders>,
     ) -> Result<Migration, Failure> {
-        let pool = Pool::new(Arc::clone(&self.providers));
+        let pool = ProviderPool::new(Arc::clone(&self.providers));
         let placement = Placement::find(self.front_end, &pool, state, foreign, providers).await?;
         let existing = ExistingObjects::read(state, &placement)?;
         let mut edges = ForeignEdges::new(&placement);
@@ -210,7 +210,7 @@ impl Engine<'_> {
 /// Converts a foreign record. Returns its place, the new record and its provider's warnings, or the
 /// fate of a record that cannot be imported.
 async fn convert<'p>(
-    pool: &Pool,
+    pool: &ProviderPool,
     placement: &'p Placement<'_>,
     foreign: &'p ForeignRecord,
 ) -> Result<(RecordPlace<'p>, Record, Vec<Diagnostic>), Fate> {

@@ -12,10 +12,10 @@ use pravo_model::state::{Annotation, Change, StateView};
 use super::{Fate, ForeignProviders, ForeignRecord, convert, refusal};
 use crate::bodies::Body;
 use crate::front_end::FrontEnd;
-use crate::front_end::survey::{Found, Known, Survey};
+use crate::front_end::survey::{Known, Survey, SurveyItem};
 use crate::providers::instances::routes::lasting_config;
-use crate::providers::instances::{Instances, ProviderInstance};
-use crate::providers::pool::Pool;
+use crate::providers::instances::{ProviderInstance, ProviderInstances};
+use crate::providers::pool::ProviderPool;
 use crate::records::Record;
 use crate::records::imported::ImportedLocations;
 use crate::run::failure::Failure;
@@ -24,7 +24,7 @@ use crate::run::failure::Failure;
 #[derive(Default)]
 pub(super) struct Placement<'f> {
     pub bodies: BTreeMap<Address, Body>,
-    pub instances: Instances,
+    pub instances: ProviderInstances,
     pub sources: SourceMap,
     /// Present if every record keeps its own address.
     providers: Option<&'f ForeignProviders>,
@@ -52,7 +52,7 @@ impl<'f> Placement<'f> {
     /// evaluated again, with the records that have been placed so far, until no more can be placed.
     pub async fn find(
         front_end: &dyn FrontEnd,
-        pool: &Arc<Pool>,
+        pool: &Arc<ProviderPool>,
         state: &dyn StateView,
         foreign: &'f [ForeignRecord],
         providers: Option<&'f ForeignProviders>,
@@ -87,13 +87,13 @@ impl<'f> Placement<'f> {
     /// away with more records.
     pub async fn survey(
         front_end: &dyn FrontEnd,
-        pool: &Arc<Pool>,
+        pool: &Arc<ProviderPool>,
         state: &dyn StateView,
         assumed: &HashMap<Address, Record>,
     ) -> Result<(Self, Result<(), Failure>), Failure> {
         let mut specification = front_end.start(&Purpose::inspect(Demand::Nothing))?;
         let mut placement = Self {
-            instances: Instances::new(state)?,
+            instances: ProviderInstances::new(state)?,
             ..Self::default()
         };
         let survey = Survey::new(state, pool, Known::Records).assuming(assumed);
@@ -124,10 +124,10 @@ impl<'f> Placement<'f> {
         ))
     }
 
-    fn add(&mut self, found: Found) {
+    fn add(&mut self, found: SurveyItem) {
         match found {
-            Found::Instance(instance) => self.instances.add(instance, None),
-            Found::Body(body) => _ = self.bodies.insert(body.address.clone(), *body),
+            SurveyItem::Instance(instance) => self.instances.add(instance, None),
+            SurveyItem::Body(body) => _ = self.bodies.insert(body.address.clone(), *body),
         }
     }
 
@@ -286,7 +286,7 @@ impl<'f> Placement<'f> {
     }
 
     /// The provider configurations that have to be stored with the records.
-    pub fn changed_instances(&self, pool: &Pool) -> Vec<Change> {
+    pub fn changed_instances(&self, pool: &ProviderPool) -> Vec<Change> {
         self.instances
             .changed(pool)
             .into_iter()
@@ -297,7 +297,7 @@ impl<'f> Placement<'f> {
     /// The annotation that says where the provider instances point during this import.
     pub fn locations(
         &self,
-        pool: &Pool,
+        pool: &ProviderPool,
         state: &dyn StateView,
     ) -> Result<Option<Annotation>, Failure> {
         let mut imported = ImportedLocations::read(state)?;

@@ -6,14 +6,14 @@ use pravo_model::provider::ProviderBinding;
 use pravo_model::schema::Relation;
 use pravo_model::{Address, Value};
 
-use super::{Place, RelationKeys, names};
+use super::{ObjectPlace, RelationKeys, names};
 use crate::hints::names::apparent_name;
 use crate::providers::subject::Subject;
 use crate::records::{Object, Record};
 
 /// Which of the objects at an address is described.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Side {
+pub(crate) enum ObjectSide {
     /// The object that the address has before the apply, or that it imports.
     Prior,
     /// The object that the provider has planned.
@@ -43,9 +43,9 @@ pub(crate) enum ObjectName {
 
 /// The facts that identify a real object and relate it to other objects.
 #[derive(Clone)]
-pub(crate) struct Description {
+pub(crate) struct ObjectDescription {
     pub(crate) address: Address,
-    pub(crate) side: Side,
+    pub(crate) side: ObjectSide,
     pub(crate) binding: Arc<ProviderBinding>,
     pub(crate) family: ObjectFamily,
     /// `None` if the object has no name, or if that is not known yet.
@@ -61,24 +61,24 @@ pub(crate) struct Description {
     /// The attribute `id` of an object in a service. Several objects may have the same.
     pub(crate) id: Option<String>,
     pub(crate) keys: RelationKeys,
-    pub(crate) place: Place,
+    pub(crate) place: ObjectPlace,
 }
 
-impl Description {
+impl ObjectDescription {
     /// Describes the object with the attributes `value`. `subject` only supplies the type, and
     /// `instance` becomes [`ObjectFamily::instance`].
     pub(crate) fn new(
         address: &Address,
-        side: Side,
+        side: ObjectSide,
         subject: &Subject,
         instance: Address,
         value: &Value,
-        place: Place,
+        place: ObjectPlace,
     ) -> Self {
         let schema = subject.schema();
         let features = subject.features();
         let name = match side {
-            Side::Declared => None,
+            ObjectSide::Declared => None,
             _ if schema.identity.is_empty() => apparent_name(value).map(ObjectName::Apparent),
             _ => subject.identity(value).map(ObjectName::Identity),
         };
@@ -107,14 +107,14 @@ impl Description {
                 .identifies_objects
                 .then(|| names::configured(features, value)),
             qualifiers: match side {
-                Side::Declared => names::qualifiers(features, value),
+                ObjectSide::Declared => names::qualifiers(features, value),
                 _ => Vec::new(),
             },
             contents: contents.map(str::to_owned),
             is_in_service,
             id: id.map(str::to_owned),
             keys: match side {
-                Side::Declared => RelationKeys::default(),
+                ObjectSide::Declared => RelationKeys::default(),
                 _ => RelationKeys::of(subject, value),
             },
             place: place.of_object(subject.overrides(), value),
@@ -122,24 +122,32 @@ impl Description {
     }
 
     /// Describes one of the objects of `record`. `subject` must be the record's own subject.
-    pub(crate) fn stored(subject: &Subject, record: &Record, side: Side, object: &Object) -> Self {
+    pub(crate) fn stored(
+        subject: &Subject,
+        record: &Record,
+        side: ObjectSide,
+        object: &Object,
+    ) -> Self {
         Self::new(
             &record.address,
             side,
             subject,
             record.instance.clone(),
             &subject.restore(object),
-            Place::new(subject.package(), &object.handle),
+            ObjectPlace::new(subject.package(), &object.handle),
         )
     }
 
     /// Describes the current object of a record, and then its deposed objects.
     pub(crate) fn all_stored(subject: &Subject, record: &Record) -> impl Iterator<Item = Self> {
-        let current = record.object.iter().map(|object| (Side::Prior, object));
+        let current = record
+            .object
+            .iter()
+            .map(|object| (ObjectSide::Prior, object));
         let deposed = record
             .deposed
             .iter()
-            .map(|old| (Side::Deposed, &old.object));
+            .map(|old| (ObjectSide::Deposed, &old.object));
         current
             .chain(deposed)
             .map(|(side, object)| Self::stored(subject, record, side, object))

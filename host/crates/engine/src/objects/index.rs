@@ -9,15 +9,15 @@ use std::sync::Arc;
 use pravo_model::schema::Relation;
 use pravo_model::{Address, Value};
 
-use super::description::{Description, ObjectFamily, ObjectName, Side};
+use super::description::{ObjectDescription, ObjectFamily, ObjectName, ObjectSide};
 use super::{names, place};
 
 /// Finds the objects that are the same as a given object, inside it, or otherwise related to it.
 #[derive(Default)]
-pub(crate) struct Index {
-    objects: Vec<Description>,
+pub(crate) struct ObjectIndex {
+    objects: Vec<ObjectDescription>,
     /// Positions in `objects`, for the lookups that are limited to one side.
-    positions: HashMap<(Side, SideKey), Vec<usize>>,
+    positions: HashMap<(ObjectSide, SideKey), Vec<usize>>,
     /// Positions in `objects`, for the lookups that cover all sides.
     related: HashMap<SharedKey, Vec<usize>>,
     /// By the keys of [`Relation::Identity`] and [`Relation::Link`], sorted so that a prefix can be
@@ -55,7 +55,7 @@ enum SharedKey {
 
 /// Why an object does not survive the deletion of another object. The weakest reason comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Tie {
+pub(crate) enum LossReason {
     /// The deleted object is the server that this object is on.
     Served,
     Inside,
@@ -66,9 +66,9 @@ pub(crate) enum Tie {
     Listed,
 }
 
-impl Index {
+impl ObjectIndex {
     /// Adds an object under every key by which a lookup can find it.
-    pub(crate) fn add(&mut self, object: Description) {
+    pub(crate) fn add(&mut self, object: ObjectDescription) {
         let position = self.objects.len();
         let family = &object.family;
 
@@ -97,7 +97,7 @@ impl Index {
             positions.or_default().push(position);
         }
 
-        if object.is_in_service && object.side != Side::Declared {
+        if object.is_in_service && object.side != ObjectSide::Declared {
             self.add_relations(&object, position);
         } else {
             // A local file can only overlap with other objects.
@@ -110,7 +110,7 @@ impl Index {
 
     /// Indexes the object at `position`, which is in a service, by its identities, hosts, relations
     /// and ID.
-    fn add_relations(&mut self, object: &Description, position: usize) {
+    fn add_relations(&mut self, object: &ObjectDescription, position: usize) {
         for key in object
             .keys
             .get(Relation::Identity)
@@ -141,7 +141,7 @@ impl Index {
     fn objects_at<'i>(
         &'i self,
         positions: Option<&'i Vec<usize>>,
-    ) -> impl Iterator<Item = &'i Description> {
+    ) -> impl Iterator<Item = &'i ObjectDescription> {
         positions
             .into_iter()
             .flatten()
@@ -149,22 +149,26 @@ impl Index {
     }
 
     /// The objects of all sides that have `key`.
-    fn sharing(&self, key: SharedKey) -> impl Iterator<Item = &Description> {
+    fn sharing(&self, key: SharedKey) -> impl Iterator<Item = &ObjectDescription> {
         self.objects_at(self.related.get(&key))
     }
 
     /// The objects of one side that have `key`. Without a key, nothing is found.
-    fn find(&self, side: Side, key: Option<SideKey>) -> impl Iterator<Item = &Description> {
+    fn find(
+        &self,
+        side: ObjectSide,
+        key: Option<SideKey>,
+    ) -> impl Iterator<Item = &ObjectDescription> {
         self.objects_at(key.and_then(|key| self.positions.get(&(side, key))))
     }
 
-    pub(crate) fn get(&self, address: &Address, side: Side) -> Option<&Description> {
+    pub(crate) fn get(&self, address: &Address, side: ObjectSide) -> Option<&ObjectDescription> {
         self.find(side, Some(SideKey::Address(address.clone())))
             .next()
     }
 
     /// The objects of one side, in the order in which they were added.
-    pub(crate) fn all(&self, side: Side) -> impl Iterator<Item = &Description> {
+    pub(crate) fn all(&self, side: ObjectSide) -> impl Iterator<Item = &ObjectDescription> {
         self.objects
             .iter()
             .filter(move |object| object.side == side)
@@ -174,9 +178,9 @@ impl Index {
     /// nothing if its schema declares no identity.
     pub(crate) fn with_identity_of<'i>(
         &'i self,
-        object: &Description,
-        side: Side,
-    ) -> impl Iterator<Item = &'i Description> + use<'i> {
+        object: &ObjectDescription,
+        side: ObjectSide,
+    ) -> impl Iterator<Item = &'i ObjectDescription> + use<'i> {
         let name = match &object.name {
             Some(identity @ ObjectName::Identity(_)) => Some(identity.clone()),
             Some(ObjectName::Apparent(_)) | None => None,
@@ -191,9 +195,9 @@ impl Index {
     /// guess.
     pub(crate) fn namesakes<'i>(
         &'i self,
-        object: &Description,
-        side: Side,
-    ) -> impl Iterator<Item = &'i Description> + use<'i> {
+        object: &ObjectDescription,
+        side: ObjectSide,
+    ) -> impl Iterator<Item = &'i ObjectDescription> + use<'i> {
         let key = |name| SideKey::Name(object.family.clone(), name);
         self.find(side, object.name.clone().map(key))
     }
@@ -201,9 +205,9 @@ impl Index {
     /// Like [`Self::namesakes`], in all types and instances of its provider.
     pub(crate) fn namesakes_in_provider<'i>(
         &'i self,
-        object: &Description,
-        side: Side,
-    ) -> impl Iterator<Item = &'i Description> + use<'i> {
+        object: &ObjectDescription,
+        side: ObjectSide,
+    ) -> impl Iterator<Item = &'i ObjectDescription> + use<'i> {
         let key = |name| SideKey::NameInProvider(object.binding.package.clone(), name);
         self.find(side, object.name.clone().map(key))
     }
@@ -213,8 +217,8 @@ impl Index {
     /// name that is unique only within a parent.
     pub(crate) fn with_id_of<'i>(
         &'i self,
-        object: &'i Description,
-    ) -> impl Iterator<Item = &'i Description> {
+        object: &'i ObjectDescription,
+    ) -> impl Iterator<Item = &'i ObjectDescription> {
         let key = |id: &String| SharedKey::Id(Arc::clone(&object.family.type_name), id.clone());
         let found = object.id.iter().flat_map(move |id| self.sharing(key(id)));
         found.filter(|other| object.place.may_be(&other.place))
@@ -222,7 +226,10 @@ impl Index {
 
     /// The objects that are declared to be `object`, or to have a part in common with it. Like the
     /// other lookups of relations, this covers all sides, and may return an object twice.
-    pub(crate) fn same<'i>(&'i self, object: &Description) -> Vec<(&'i Description, Tie)> {
+    pub(crate) fn same<'i>(
+        &'i self,
+        object: &ObjectDescription,
+    ) -> Vec<(&'i ObjectDescription, LossReason)> {
         self.same_by_keys(object, |_| true)
     }
 
@@ -230,13 +237,13 @@ impl Index {
     /// the key.
     fn same_by_keys<'i>(
         &'i self,
-        object: &Description,
+        object: &ObjectDescription,
         counts: impl Fn(&str) -> bool,
-    ) -> Vec<(&'i Description, Tie)> {
+    ) -> Vec<(&'i ObjectDescription, LossReason)> {
         let mut found = Vec::new();
         for (relation, tie) in [
-            (Relation::Identity, Tie::Same),
-            (Relation::Link, Tie::SameLink),
+            (Relation::Identity, LossReason::Same),
+            (Relation::Link, LossReason::SameLink),
         ] {
             for key in object.keys.get(relation).filter(|key| counts(key)) {
                 found.extend(
@@ -251,7 +258,7 @@ impl Index {
             let same = self
                 .sharing(key)
                 .filter(|other| has_same_provider(object, other));
-            found.extend(same.map(|other| (other, Tie::Same)));
+            found.extend(same.map(|other| (other, LossReason::Same)));
         }
 
         // An identity only means something within one location, whereas a global ID is valid
@@ -261,14 +268,17 @@ impl Index {
         found.extend(
             anywhere
                 .flat_map(|key| self.sharing(key))
-                .map(|other| (other, Tie::Same)),
+                .map(|other| (other, LossReason::Same)),
         );
         found
     }
 
     /// The objects that a deletion of `object` removes because they are the same real object. The
     /// parts that the deletion keeps do not count.
-    pub(crate) fn deleted_as<'i>(&'i self, object: &Description) -> Vec<(&'i Description, Tie)> {
+    pub(crate) fn deleted_as<'i>(
+        &'i self,
+        object: &ObjectDescription,
+    ) -> Vec<(&'i ObjectDescription, LossReason)> {
         if object.keys.is_kept() {
             return Vec::new();
         }
@@ -277,7 +287,10 @@ impl Index {
 
     /// The objects that are declared to be directly inside `object`, each with the kind of that
     /// relation.
-    pub(crate) fn contents<'i>(&'i self, object: &Description) -> Vec<(&'i Description, Tie)> {
+    pub(crate) fn contents<'i>(
+        &'i self,
+        object: &ObjectDescription,
+    ) -> Vec<(&'i ObjectDescription, LossReason)> {
         // An object may name its container, or the container may name a prefix of its contents.
         let by_key = lookup_keys(object, Relation::Identity, Relation::Inside);
         let mut inside: Vec<_> = by_key.flat_map(|key| self.sharing(key)).collect();
@@ -288,14 +301,14 @@ impl Index {
         }
         let mut found: Vec<_> = inside
             .into_iter()
-            .map(|other| (other, Tie::Inside))
+            .map(|other| (other, LossReason::Inside))
             .collect();
 
         if let Some(pattern) = &object.contents {
             let of_type = self.sharing(SharedKey::Type(Arc::clone(&object.family.type_name)));
             let listed = of_type
                 .filter(|other| has_same_provider(object, other) && is_listed(pattern, other));
-            found.extend(listed.map(|other| (other, Tie::Listed)));
+            found.extend(listed.map(|other| (other, LossReason::Listed)));
         }
         found.retain(|(other, _)| object.is_near(other));
 
@@ -306,7 +319,7 @@ impl Index {
                 .filter(|other| {
                     other.place.may_use_port_of(server) && !object.place.may_be(&other.place)
                 });
-            found.extend(served.map(|other| (other, Tie::Served)));
+            found.extend(served.map(|other| (other, LossReason::Served)));
         }
         found
     }
@@ -314,8 +327,8 @@ impl Index {
     /// The objects that may change whenever `object` is updated or deleted.
     pub(crate) fn overlapping<'i>(
         &'i self,
-        object: &'i Description,
-    ) -> impl Iterator<Item = &'i Description> {
+        object: &'i ObjectDescription,
+    ) -> impl Iterator<Item = &'i ObjectDescription> {
         lookup_keys(object, Relation::Overlaps, Relation::Overlaps)
             .flat_map(|key| self.sharing(key))
             .filter(|other| object.is_near(other))
@@ -324,8 +337,8 @@ impl Index {
     /// The objects whose attributes reflect `object`, according to its `Alters` relation.
     pub(crate) fn altered_by<'i>(
         &'i self,
-        object: &'i Description,
-    ) -> impl Iterator<Item = &'i Description> {
+        object: &'i ObjectDescription,
+    ) -> impl Iterator<Item = &'i ObjectDescription> {
         let keys = object.keys.get(Relation::Alters);
         keys.flat_map(move |key| {
             let named = || self.objects_at(self.identities.get(key));
@@ -341,9 +354,9 @@ impl Index {
     /// The objects on `side` that are in the family of `object` and have an identity.
     pub(crate) fn family_of<'i>(
         &'i self,
-        object: &Description,
-        side: Side,
-    ) -> impl Iterator<Item = &'i Description> + use<'i> {
+        object: &ObjectDescription,
+        side: ObjectSide,
+    ) -> impl Iterator<Item = &'i ObjectDescription> + use<'i> {
         self.find(side, Some(SideKey::Family(object.family.clone())))
     }
 
@@ -351,9 +364,9 @@ impl Index {
     /// out that they are `object`.
     pub(crate) fn possibly_same<'i>(
         &'i self,
-        object: &'i Description,
-        side: Side,
-    ) -> impl Iterator<Item = &'i Description> {
+        object: &'i ObjectDescription,
+        side: ObjectSide,
+    ) -> impl Iterator<Item = &'i ObjectDescription> {
         object.configured.iter().flat_map(move |name| {
             let with_name = |name| {
                 let type_name = Arc::clone(&object.family.type_name);
@@ -372,9 +385,9 @@ impl Index {
     /// contents.
     pub(crate) fn listed_in<'i>(
         &'i self,
-        container: &'i Description,
-        side: Side,
-    ) -> impl Iterator<Item = &'i Description> {
+        container: &'i ObjectDescription,
+        side: ObjectSide,
+    ) -> impl Iterator<Item = &'i ObjectDescription> {
         container.contents.iter().flat_map(move |pattern| {
             self.family_of(container, side)
                 .filter(|object| is_listed(pattern, object))
@@ -387,8 +400,8 @@ impl Index {
         &'i self,
         family: &ObjectFamily,
         reference: &str,
-        side: Side,
-    ) -> impl Iterator<Item = &'i Description> + use<'i> {
+        side: ObjectSide,
+    ) -> impl Iterator<Item = &'i ObjectDescription> + use<'i> {
         let identity = ObjectName::Identity(vec![reference.into()]);
         let by_pattern = self.find(
             side,
@@ -402,7 +415,7 @@ impl Index {
 /// Takes the keys that `object` has for the relation `own`, and turns them into lookups of the
 /// objects that have the same keys for the relation `theirs`.
 fn lookup_keys(
-    object: &Description,
+    object: &ObjectDescription,
     own: Relation,
     theirs: Relation,
 ) -> impl Iterator<Item = SharedKey> {
@@ -410,12 +423,12 @@ fn lookup_keys(
     keys.map(move |key| SharedKey::Declared(theirs, key.to_owned()))
 }
 
-fn has_same_provider(one: &Description, other: &Description) -> bool {
+fn has_same_provider(one: &ObjectDescription, other: &ObjectDescription) -> bool {
     one.binding.package == other.binding.package
 }
 
 /// Whether the identity of `object` matches a container's pattern of contents.
-fn is_listed(pattern: &str, object: &Description) -> bool {
+fn is_listed(pattern: &str, object: &ObjectDescription) -> bool {
     let identity = object.primary_identity();
     identity.is_some_and(|identity| names::matches(pattern, identity))
 }

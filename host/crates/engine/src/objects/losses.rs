@@ -4,23 +4,23 @@ use std::collections::{BTreeMap, HashSet};
 
 use pravo_model::Address;
 
-use super::{Description, Index, Side, Tie};
+use super::{LossReason, ObjectDescription, ObjectIndex, ObjectSide};
 
 /// Why an object does not survive.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Loss {
     /// The address whose object is deleted.
     pub(crate) cause: Address,
-    pub(crate) tie: Tie,
+    pub(crate) tie: LossReason,
 }
 
 /// Finds the addresses whose objects are meant to stay, but are removed along with the `deleted`
 /// objects. `stays` selects the objects that exist while the deletions run and are not deleted
 /// themselves. If an object is lost for several reasons, the strongest is reported.
 pub(crate) fn find<'i>(
-    index: &'i Index,
-    deleted: impl IntoIterator<Item = &'i Description>,
-    stays: impl Fn(&Description) -> bool,
+    index: &'i ObjectIndex,
+    deleted: impl IntoIterator<Item = &'i ObjectDescription>,
+    stays: impl Fn(&ObjectDescription) -> bool,
 ) -> BTreeMap<Address, Loss> {
     let mut losses = BTreeMap::<Address, Loss>::new();
     let mut searched = HashSet::new();
@@ -39,14 +39,14 @@ pub(crate) fn find<'i>(
             if is_first_visit {
                 // Only a direct tie can refuse a plan by itself, so indirect ties are weakened.
                 let inner = index.contents(object).into_iter();
-                to_visit.extend(inner.map(|(inner, tie)| (inner, tie.min(Tie::Inside))));
+                to_visit.extend(inner.map(|(inner, tie)| (inner, tie.min(LossReason::Inside))));
             }
 
             // A deposed object is no loss, although what is inside it may be.
             let is_strongest = losses
                 .get(&object.address)
                 .is_none_or(|known| known.tie < tie);
-            if object.side != Side::Deposed && is_strongest {
+            if object.side != ObjectSide::Deposed && is_strongest {
                 let cause = root.address.clone();
                 losses.insert(object.address.clone(), Loss { cause, tie });
             }

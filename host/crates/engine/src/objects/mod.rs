@@ -2,8 +2,8 @@
 //! together.
 //!
 //! The answers rest on what their types declare, and on their locations. Nothing is inferred about
-//! a type that declares nothing. The only exceptions are [`Index::namesakes`] and
-//! [`Index::namesakes_in_provider`], which may order steps or suggest a move.
+//! a type that declares nothing. The only exceptions are [`ObjectIndex::namesakes`] and
+//! [`ObjectIndex::namesakes_in_provider`], which may order steps or suggest a move.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -26,7 +26,7 @@ pub(crate) mod names;
 pub(crate) mod owner;
 mod place;
 
-pub(crate) use self::description::{Description, ObjectName, Side};
-pub(crate) use self::index::{Index, Tie};
+pub(crate) use self::description::{ObjectDescription, ObjectName, ObjectSide};
+pub(crate) use self::index::{LossReason, ObjectIndex};
 pub(crate) use self::keys::RelationKeys;
-pub(crate) use self::place::Place;
+pub(crate) use self::place::ObjectPlace;

@@ -10,7 +10,7 @@ use crate::records::{Handle, Record};
 
 /// Where an object lives: its provider package and, if it is known, a location.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Place {
+pub(crate) struct ObjectPlace {
     package: String,
     /// Where the provider points.
     location: Option<Location>,
@@ -27,7 +27,7 @@ enum AddressPart {
     Global,
 }
 
-impl Place {
+impl ObjectPlace {
     pub(crate) fn new(package: &str, handle: &Handle) -> Self {
         Self {
             package: package.to_owned(),
@@ -207,12 +207,12 @@ pub(super) fn host(server: &str) -> String {
 mod tests {
     use super::*;
 
-    fn place(default: &str, rule: LocationOverride, region: Option<&str>) -> Place {
+    fn place(default: &str, rule: LocationOverride, region: Option<&str>) -> ObjectPlace {
         let (mut location, mut handle) = (Location::default(), Handle::default());
         location.address.insert("region".into(), default.into());
         handle.relocate(Some(&location));
         let object = Value::object([("region", region.map_or(Value::Null, Value::from))]);
-        Place::new("aws", &handle).of_object(&[rule], &object)
+        ObjectPlace::new("aws", &handle).of_object(&[rule], &object)
     }
 
     #[test]

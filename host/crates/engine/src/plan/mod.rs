@@ -31,7 +31,7 @@ pub use data::provenance::{Place, Provenance};
 pub use data::publication::{PUBLISH, Publication, PublishAction, PublishedChange};
 pub use data::reads::ExtraReads;
 pub(crate) use graph::cycle::through as cycle_through;
-pub(crate) use graph::dependencies::Graph;
+pub(crate) use graph::dependencies::PlanGraph;
 pub(crate) use moves::declared::{drop_blocked_moves, moves_in_sequence};
 pub(crate) use resource::block_rules::BlockRules;
 pub(crate) use resource::deletion_settings::configured as configured_deletion_settings;

@@ -13,13 +13,13 @@ use pravo_model::{Path, Value, json};
 
 use crate::bodies::ignore_changes::ignore_changes;
 use crate::bodies::schema_check::check_config;
-use crate::diagnostics::{Failed, Phase};
+use crate::diagnostics::{CallPhase, Failed};
 use crate::proposed::proposed_new;
-use crate::providers::pool::Running;
+use crate::providers::pool::RunningProvider;
 use crate::providers::repeats::ValidationKey;
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::digest;
-use crate::records::location::Admitted;
+use crate::records::location::AdmittedObject;
 use crate::records::{CurrentObject, Handle};
 use crate::records::{Object, Record};
 use crate::replacing::requires_replace;
@@ -27,8 +27,8 @@ use crate::shape::{Shape, brief, conforms, write_only_set};
 use crate::validity::{Problem, assert_plan_valid};
 
 /// Calls a provider about one subject, and collects the diagnostics.
-pub(crate) struct Calls<'a> {
-    pub(crate) provider: &'a Running,
+pub(crate) struct ProviderCalls<'a> {
+    pub(crate) provider: &'a RunningProvider,
     pub(crate) subject: &'a Subject,
     pub(crate) diagnostics: &'a mut Vec<Diagnostic>,
 }
@@ -98,7 +98,7 @@ impl PlanInput<'_> {
 
 /// The outcome of planning one resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Verdict {
+pub(crate) enum PlanVerdict {
     NoOp,
     Create,
     Update,
@@ -108,7 +108,7 @@ pub(crate) enum Verdict {
 /// A planned resource.
 #[derive(Debug)]
 pub(crate) struct ResourcePlan {
-    pub(crate) verdict: Verdict,
+    pub(crate) verdict: PlanVerdict,
     pub(crate) planned: Value,
     pub(crate) handle: Handle,
     pub(crate) replace_paths: Vec<Path>,
@@ -124,7 +124,7 @@ struct PlanReply {
     files: Option<InputFiles>,
 }
 
-impl Calls<'_> {
+impl ProviderCalls<'_> {
     /// The provider for a call about this subject.
     fn callee(&self) -> Arc<dyn Provider> {
         self.provider.at(self.subject.address())
@@ -145,7 +145,7 @@ impl Calls<'_> {
     }
 
     /// Checks that an object lives where the provider points.
-    pub(crate) fn admit(&mut self, handle: &Handle) -> Result<Admitted, Failed> {
+    pub(crate) fn admit(&mut self, handle: &Handle) -> Result<AdmittedObject, Failed> {
         // A record from Terraform's state may have an identity that this provider knows nothing
         // about.
         let is_foreign =
@@ -167,7 +167,7 @@ impl Calls<'_> {
     /// these errors.
     pub(crate) fn result<T>(
         &mut self,
-        phase: Phase,
+        phase: CallPhase,
         what: &str,
         called: Called<T>,
     ) -> Result<T, Failed> {
@@ -215,7 +215,7 @@ impl Calls<'_> {
             .callee()
             .move_state(&self.subject.type_name, &source)
             .await;
-        let moved = self.result(Phase::Move, "converted a record", called)?;
+        let moved = self.result(CallPhase::Move, "converted a record", called)?;
         if moved.value.is_null() {
             return Err(self.bug("the provider converted a record to null", &[]));
         }
@@ -238,7 +238,7 @@ impl Calls<'_> {
             .await;
         self.subject
             .reporter
-            .optional(Phase::Action, called, self.diagnostics)
+            .optional(CallPhase::Action, called, self.diagnostics)
             .map(drop)
     }
 
@@ -251,7 +251,7 @@ impl Calls<'_> {
                 &self.subject.shape().complete(config),
             )
             .await;
-        self.result(Phase::Action, "planned an action", called)
+        self.result(CallPhase::Action, "planned an action", called)
     }
 
     /// Upgrades a stored object to the current schema.
@@ -284,7 +284,7 @@ impl Calls<'_> {
             json: object.attributes.clone(),
         };
         let called = self.provider.upgrade(&stored).await;
-        let value = self.result(Phase::Upgrade, "upgraded a record", called)?;
+        let value = self.result(CallPhase::Upgrade, "upgraded a record", called)?;
         self.check_known(
             &value,
             "upgraded a record to an object that does not match its schema",
@@ -332,7 +332,7 @@ impl Calls<'_> {
             .read(&self.subject.type_name, std::slice::from_ref(&object))
             .await;
         let called = called.map(single_reply);
-        let read = self.result(Phase::Read, "read an object", called)?;
+        let read = self.result(CallPhase::Read, "read an object", called)?;
         self.check_known(&read.value, "read an object that does not match its schema")?;
         if read.value.is_null() {
             may_be_gone.map_err(|mismatch| self.fail(mismatch.about(self.subject.address())))?;
@@ -371,7 +371,7 @@ impl Calls<'_> {
             ),
         };
 
-        let found = self.result(Phase::Import, "imported an object", called)?;
+        let found = self.result(CallPhase::Import, "imported an object", called)?;
         let found = self.admit(Handle::NONE)?.object(found);
         let read = if found.value.is_null() {
             found
@@ -426,7 +426,7 @@ impl Calls<'_> {
         }
         self.subject
             .reporter
-            .optional(Phase::Validate, called, self.diagnostics)?;
+            .optional(CallPhase::Validate, called, self.diagnostics)?;
         Ok(complete)
     }
 
@@ -447,7 +447,7 @@ impl Calls<'_> {
             };
             let planned = self.plan_once(&Value::Null, input.config, handle).await?;
             return Ok(ResourcePlan {
-                verdict: Verdict::Replace,
+                verdict: PlanVerdict::Replace,
                 planned: planned.planned,
                 handle: planned.handle,
                 files: planned.files,
@@ -483,12 +483,12 @@ impl Calls<'_> {
                 },
             )?;
         let verdict = match input.prior {
-            Value::Null => Verdict::Create,
-            _ if input.replace || !replace_paths.is_empty() => Verdict::Replace,
-            prior if first.planned == *prior => Verdict::NoOp,
-            _ => Verdict::Update,
+            Value::Null => PlanVerdict::Create,
+            _ if input.replace || !replace_paths.is_empty() => PlanVerdict::Replace,
+            prior if first.planned == *prior => PlanVerdict::NoOp,
+            _ => PlanVerdict::Update,
         };
-        if verdict != Verdict::Replace {
+        if verdict != PlanVerdict::Replace {
             return Ok(ResourcePlan {
                 verdict,
                 planned: first.planned,
@@ -582,7 +582,7 @@ impl Calls<'_> {
                 let is_clean = called
                     .as_ref()
                     .is_ok_and(|reply| reply.diagnostics.is_empty());
-                let planned = self.result(Phase::Plan, "planned an object", called)?;
+                let planned = self.result(CallPhase::Plan, "planned an object", called)?;
                 if is_clean && planned.files.is_none() {
                     repeats.add_preview(subject, request, &planned.object);
                 }
@@ -642,7 +642,7 @@ impl Calls<'_> {
             .apply(&self.subject.type_name, &request, Arc::new(|_| {}))
             .await;
         Ok(admitted.locate(
-            self.result(Phase::Apply, "marked an object", called)?
+            self.result(CallPhase::Apply, "marked an object", called)?
                 .private,
         ))
     }
@@ -654,7 +654,7 @@ impl Calls<'_> {
             .callee()
             .read_data(&self.subject.type_name, &complete)
             .await;
-        let value = self.result(Phase::Read, "read a data source", called)?;
+        let value = self.result(CallPhase::Read, "read a data source", called)?;
         if value.is_null() {
             return Err(self.bug("the provider read a data source as null", &[]));
         }

@@ -159,14 +159,14 @@ impl Subject {
     /// schema version or a default is the only evidence.
     fn added_attributes(
         &self,
-        declared: &[attributes::Declared],
+        declared: &[attributes::DeclaredAttribute],
         recorded: &Value,
     ) -> HashSet<String> {
         let former_names = self.features().former_names.iter().map(String::as_str);
         let known = std::iter::once(&*self.type_name)
             .chain(former_names)
             .find_map(|name| self.known_attributes.of(self.package(), self.kind, name));
-        let is_added = |one: &&attributes::Declared| match known {
+        let is_added = |one: &&attributes::DeclaredAttribute| match known {
             Some(known) if !known.contains(&one.path) => {
                 attributes::all_at(self.value_type(), recorded, &one.path, Value::is_zero)
             }

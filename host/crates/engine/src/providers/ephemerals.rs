@@ -11,9 +11,9 @@ use pravo_model::provider::OpenedEphemeral;
 use tokio::sync::Mutex;
 use tokio::task::JoinHandle;
 
-use crate::diagnostics::{Failed, Phase};
-use crate::providers::calls::Calls;
-use crate::providers::pool::{Pool, Running, Slot};
+use crate::diagnostics::{CallPhase, Failed};
+use crate::providers::calls::ProviderCalls;
+use crate::providers::pool::{ProviderPool, ProviderSlot, RunningProvider};
 use crate::providers::subject::Subject;
 use crate::shape::conforms;
 use crate::validity::{Problem, assert_plan_valid};
@@ -35,7 +35,7 @@ struct HeldEphemeral {
     config: Value,
     value: Value,
     subject: Subject,
-    provider: Arc<Running>,
+    provider: Arc<RunningProvider>,
     lease: Arc<Mutex<Lease>>,
     renewal: Option<JoinHandle<()>>,
 }
@@ -50,8 +50,8 @@ impl Ephemerals {
     /// Returns the value of an ephemeral, and opens it first if necessary.
     pub(crate) async fn open(
         &self,
-        pool: &Pool,
-        slot: &Slot,
+        pool: &ProviderPool,
+        slot: &ProviderSlot,
         subject: &Subject,
         config: &Value,
         diagnostics: &mut Vec<Diagnostic>,
@@ -67,7 +67,7 @@ impl Ephemerals {
         }
 
         let provider = pool.get(slot, diagnostics).await?;
-        let mut calls = Calls {
+        let mut calls = ProviderCalls {
             provider: &provider,
             subject,
             diagnostics,
@@ -77,7 +77,7 @@ impl Ephemerals {
             .at(subject.address())
             .open(&subject.type_name, &complete)
             .await;
-        let open = calls.result(Phase::Ephemeral, "opened an ephemeral", called)?;
+        let open = calls.result(CallPhase::Ephemeral, "opened an ephemeral", called)?;
 
         let subject = subject
             .clone()
@@ -148,7 +148,12 @@ fn check(
 }
 
 /// Renews an ephemeral until its provider asks for no further renewal, or fails.
-async fn renew(provider: Arc<Running>, subject: Subject, lease: Arc<Mutex<Lease>>, first: u64) {
+async fn renew(
+    provider: Arc<RunningProvider>,
+    subject: Subject,
+    lease: Arc<Mutex<Lease>>,
+    first: u64,
+) {
     let mut next = Some(first);
     while let Some(after) = next.take() {
         tokio::time::sleep(Duration::from_millis(after).max(MIN_RENEWAL)).await;
@@ -157,7 +162,7 @@ async fn renew(provider: Arc<Running>, subject: Subject, lease: Arc<Mutex<Lease>
         if let Ok(Some(renewed)) =
             subject
                 .reporter
-                .optional(Phase::Ephemeral, called, &mut lease.diagnostics)
+                .optional(CallPhase::Ephemeral, called, &mut lease.diagnostics)
         {
             lease.private = renewed.private;
             next = renewed.renew_after;
@@ -183,7 +188,7 @@ async fn close(opened: HeldEphemeral, diagnostics: &mut Vec<Diagnostic>) {
     .await
     {
         Ok(called) => {
-            let _ = reporter.optional(Phase::Ephemeral, called, &mut reported);
+            let _ = reporter.optional(CallPhase::Ephemeral, called, &mut reported);
         }
         Err(_) => reported.push(Diagnostic::error(
             "ephemeral.close",

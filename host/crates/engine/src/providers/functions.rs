@@ -10,13 +10,13 @@ use pravo_model::schema::Parameter;
 use pravo_model::specification::{Answer, CallSite, QuestionId};
 use pravo_model::{Path, PathStep, Value};
 
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::records::fingerprint::digest;
 use crate::shape::conforms;
 
 /// A function call. Calls with equal arguments are equal, wherever they appear.
 #[derive(Clone, Debug)]
-pub(crate) struct Call {
+pub(crate) struct FunctionCall {
     pub(crate) binding: ProviderBinding,
     pub(crate) function: String,
     pub(crate) arguments: Vec<Value>,
@@ -24,22 +24,22 @@ pub(crate) struct Call {
     pub(crate) at: CallSite,
 }
 
-impl PartialEq for Call {
+impl PartialEq for FunctionCall {
     fn eq(&self, other: &Self) -> bool {
         (&self.binding, &self.function, &self.arguments)
             == (&other.binding, &other.function, &other.arguments)
     }
 }
 
-impl Eq for Call {}
+impl Eq for FunctionCall {}
 
-impl Hash for Call {
+impl Hash for FunctionCall {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (&self.binding, &self.function, &self.arguments).hash(state);
     }
 }
 
-impl Call {
+impl FunctionCall {
     /// Points a diagnostic at the call or one of its arguments. The path in a provider's diagnostic
     /// starts with the index of the argument.
     fn locate(&self, diagnostic: Diagnostic, parameters: &[Parameter], about: &Path) -> Diagnostic {
@@ -76,15 +76,15 @@ enum CallState {
 }
 
 /// The function calls of a run, with their results.
-pub(crate) struct Functions {
+pub(crate) struct FunctionCalls {
     key: [u8; 32],
-    calls: HashMap<Call, CallState>,
+    calls: HashMap<FunctionCall, CallState>,
     /// The digests of the calls and results in the plan that is being applied.
     expected: HashMap<[u8; 16], [u8; 16]>,
     digests: Vec<([u8; 16], [u8; 16])>,
 }
 
-impl Functions {
+impl FunctionCalls {
     /// Starts with no calls. `expected` has the digests of the calls and results in the plan that
     /// is being applied, and is empty while planning.
     pub(crate) fn new(key: [u8; 32], expected: &[([u8; 16], [u8; 16])]) -> Self {
@@ -101,9 +101,9 @@ impl Functions {
     pub(crate) fn ask(
         &mut self,
         question: QuestionId,
-        call: Call,
+        call: FunctionCall,
         answers: &mut Vec<(QuestionId, impl From<Answer>)>,
-    ) -> Option<Call> {
+    ) -> Option<FunctionCall> {
         match self.calls.get_mut(&call) {
             Some(CallState::Done(result)) => {
                 answers.push((question, answer(result.as_ref()).into()))
@@ -122,7 +122,7 @@ impl Functions {
     /// the plan had a different result.
     pub(crate) fn done(
         &mut self,
-        call: &Call,
+        call: &FunctionCall,
         result: Option<Value>,
     ) -> (Vec<(QuestionId, Answer)>, Option<Diagnostic>) {
         let mut contradiction = None;
@@ -188,8 +188,8 @@ fn answer(result: Option<&Value>) -> Answer {
 /// Calls a provider's function. Returns `None` and adds an error if the call fails or its result
 /// has the wrong type.
 pub(crate) async fn call(
-    pool: &Pool,
-    call: &Call,
+    pool: &ProviderPool,
+    call: &FunctionCall,
     diagnostics: &mut Vec<Diagnostic>,
 ) -> Option<Value> {
     let name = format!("{} of {}", call.function, call.binding.package);

@@ -24,7 +24,7 @@ use self::routes::ServerRoute;
 use self::settings::FingerprintContribution;
 pub(crate) use self::settings::fingerprint;
 use crate::bodies::Body;
-use crate::providers::pool::{Pool, Running, Slot};
+use crate::providers::pool::{ProviderPool, ProviderSlot, RunningProvider};
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::{self, Fingerprints, LoginDigest};
 use crate::records::imported::is_synced;
@@ -43,7 +43,7 @@ pub(crate) struct ProviderInstance {
 
 impl ProviderInstance {
     /// The subject for a body of this instance, with the secrets of both hidden.
-    pub(crate) fn subject(&self, pool: &Pool, body: &Body) -> Result<Subject, Diagnostic> {
+    pub(crate) fn subject(&self, pool: &ProviderPool, body: &Body) -> Result<Subject, Diagnostic> {
         let mut subject = Subject::new(
             pool,
             &self.binding,
@@ -57,7 +57,7 @@ impl ProviderInstance {
     }
 
     /// Keeps the secrets of the configuration out of a subject's messages and shown attributes.
-    pub(crate) fn hide_secrets(&self, pool: &Pool, subject: &mut Subject) {
+    pub(crate) fn hide_secrets(&self, pool: &ProviderPool, subject: &mut Subject) {
         let Instance {
             binding,
             config,
@@ -73,7 +73,7 @@ impl ProviderInstance {
             .hide(&self.instance.config, &self.instance.ephemeral);
     }
 
-    pub(crate) fn connection(&self, pool: &Pool) -> &Connection {
+    pub(crate) fn connection(&self, pool: &ProviderPool) -> &Connection {
         self.connection.get_or_init(|| {
             pool.providers()
                 .connection(&self.binding, &self.instance.config)
@@ -96,7 +96,7 @@ impl ProviderInstance {
     /// Identifies the values of a body and of its provider's settings, apart from credentials and
     /// ephemeral ones. Unlike a fingerprint it allows unknowns, and does not depend on the
     /// environment. `key` is that of the state.
-    pub(crate) fn body_digest(&self, pool: &Pool, key: &[u8; 32], body: &Body) -> [u8; 16] {
+    pub(crate) fn body_digest(&self, pool: &ProviderPool, key: &[u8; 32], body: &Body) -> [u8; 16] {
         let lasting = |config: &Value, left_out: &[Path]| match left_out {
             [] => fingerprint::digest(key, &[], [config]),
             _ => fingerprint::digest(key, &[], [&routes::without(config.clone(), left_out)]),
@@ -116,7 +116,7 @@ impl ProviderInstance {
     /// The fingerprints of a body of this instance, or `None` while either contains unknowns.
     pub(crate) fn fingerprints(
         &self,
-        pool: &Pool,
+        pool: &ProviderPool,
         key: &[u8; 32],
         shape: Shape<'_>,
         body: &Body,
@@ -128,7 +128,7 @@ impl ProviderInstance {
     pub(crate) fn fingerprints_at(
         &self,
         instance: &Address,
-        pool: &Pool,
+        pool: &ProviderPool,
         key: &[u8; 32],
         shape: Shape<'_>,
         body: &Body,
@@ -142,7 +142,7 @@ impl ProviderInstance {
     pub(crate) fn earlier_fingerprints(
         &self,
         instance: &Address,
-        pool: &Pool,
+        pool: &ProviderPool,
         key: &[u8; 32],
         shape: Shape<'_>,
         body: &Body,
@@ -157,7 +157,7 @@ impl ProviderInstance {
         &self,
         (provider, login): (&[u8], Option<LoginDigest>),
         instance: &Address,
-        pool: &Pool,
+        pool: &ProviderPool,
         key: &[u8; 32],
         shape: Shape<'_>,
         body: &Body,
@@ -185,7 +185,7 @@ impl ProviderInstance {
                 .or(observed);
         }
 
-        let input = fingerprint::Input {
+        let input = fingerprint::FingerprintInput {
             kind: *kind,
             type_name,
             provider,
@@ -208,7 +208,7 @@ impl ProviderInstance {
 
 /// The provider instances of the specification, and the last configurations that the state has.
 #[derive(Default)]
-pub(crate) struct Instances {
+pub(crate) struct ProviderInstances {
     by_id: HashMap<InstanceId, Arc<ProviderInstance>>,
     by_address: HashMap<Address, InstanceId>,
     passed: PassedInstances,
@@ -218,7 +218,7 @@ pub(crate) struct Instances {
     pub(crate) is_synced: bool,
 }
 
-impl Instances {
+impl ProviderInstances {
     /// Starts with the instances that are stored in the state.
     pub(crate) fn new(state: &dyn StateView) -> Result<Self, StateError> {
         Ok(Self {
@@ -294,10 +294,10 @@ impl Instances {
     /// The slot of an instance's last configuration, if the state has all of it.
     pub(crate) fn stored_slot(
         &self,
-        pool: &Pool,
+        pool: &ProviderPool,
         address: &Address,
         binding: &ProviderBinding,
-    ) -> Option<Arc<Slot>> {
+    ) -> Option<Arc<ProviderSlot>> {
         let record = self
             .stored
             .get(address)
@@ -314,10 +314,10 @@ impl Instances {
     /// configuration is known.
     pub(crate) fn current_slot(
         &self,
-        pool: &Pool,
+        pool: &ProviderPool,
         address: &Address,
         binding: &ProviderBinding,
-    ) -> Option<Arc<Slot>> {
+    ) -> Option<Arc<ProviderSlot>> {
         self.at(address)
             .filter(|provider| provider.can_serve(binding))
             .map(|provider| slot(pool, provider))
@@ -328,10 +328,10 @@ impl Instances {
     /// instance of the provider is used.
     pub(crate) fn slot_for_record(
         &self,
-        pool: &Pool,
+        pool: &ProviderPool,
         address: &Address,
         binding: &ProviderBinding,
-    ) -> Option<Arc<Slot>> {
+    ) -> Option<Arc<ProviderSlot>> {
         if self.has(address) {
             return self
                 .current_slot(pool, address, binding)
@@ -366,16 +366,16 @@ impl Instances {
     /// The slot with an empty configuration, if the instance [is implied](Self::is_implied).
     pub(crate) fn implied_slot(
         &self,
-        pool: &Pool,
+        pool: &ProviderPool,
         address: &Address,
         binding: &ProviderBinding,
-    ) -> Option<Arc<Slot>> {
+    ) -> Option<Arc<ProviderSlot>> {
         self.is_implied(address, &binding.package)
             .then(|| pool.slot(binding, Some(Value::Map(Default::default())), address, &[]))
     }
 
     /// The instances of the specification whose providers are in use and have a location.
-    pub(crate) fn started(&self, pool: &Pool) -> HashMap<Address, Arc<Running>> {
+    pub(crate) fn started(&self, pool: &ProviderPool) -> HashMap<Address, Arc<RunningProvider>> {
         let has_started = pool.has_started();
         let known = self
             .by_id
@@ -394,7 +394,7 @@ impl Instances {
 
     /// The configurations that differ from the stored ones. Those that are still unknown are left
     /// out.
-    pub(crate) fn changed(&self, pool: &Pool) -> Vec<(Address, InstanceRecord)> {
+    pub(crate) fn changed(&self, pool: &ProviderPool) -> Vec<(Address, InstanceRecord)> {
         let mut changed: Vec<(Address, InstanceRecord)> = self
             .by_id
             .values()
@@ -411,7 +411,7 @@ impl Instances {
     }
 
     /// Whether the state has this configuration, perhaps with another confirmed address.
-    fn is_stored(&self, pool: &Pool, address: &Address, record: &InstanceRecord) -> bool {
+    fn is_stored(&self, pool: &ProviderPool, address: &Address, record: &InstanceRecord) -> bool {
         let Some(stored) = self.stored.get(address) else {
             return false;
         };
@@ -440,12 +440,12 @@ fn is_default(instance: &Address) -> bool {
 }
 
 /// The slot of an instance whose configuration is known.
-pub(crate) fn slot(pool: &Pool, provider: &ProviderInstance) -> Arc<Slot> {
+pub(crate) fn slot(pool: &ProviderPool, provider: &ProviderInstance) -> Arc<ProviderSlot> {
     slot_of(pool, &provider.instance)
 }
 
 /// The slot of an instance as the specification announced it.
-pub(crate) fn slot_of(pool: &Pool, instance: &Instance) -> Arc<Slot> {
+pub(crate) fn slot_of(pool: &ProviderPool, instance: &Instance) -> Arc<ProviderSlot> {
     let Instance {
         binding,
         config,

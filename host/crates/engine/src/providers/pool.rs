@@ -19,18 +19,18 @@ use pravo_model::{Address, Location, LocationOverride, Path, Type, Value};
 use pravo_secrets::schema_paths::{holds_secrets, sensitive_paths};
 use tokio::sync::{OnceCell, Semaphore};
 
-use super::calls::Calls;
+use super::calls::ProviderCalls;
 use super::repeats::ReplyCache;
 use crate::behaviour::Behaviour;
 use crate::bodies::deprecations::deprecates;
 use crate::bodies::schema_check::check_config;
-use crate::diagnostics::{Failed, Phase, Reporter};
+use crate::diagnostics::{CallPhase, DiagnosticReporter, Failed};
 use crate::hints::renewal::Renewal;
 use crate::providers::batching::BatchingProvider;
 use crate::providers::instances::stored::recognisable_secrets;
 use crate::records::addresses::{ConfirmedAddresses, Server};
 use crate::records::attributes::KnownAttributes;
-use crate::records::location::{self, Site};
+use crate::records::location::{self, ProviderSite};
 use crate::records::{CurrentObject, Record};
 use crate::run::interrupt::Interrupt;
 use crate::shape::Shape;
@@ -38,18 +38,18 @@ use crate::shape::Shape;
 /// Identifies a provider: its package and grants, and its complete configuration. An instance with
 /// confirmed addresses is named too, because those addresses hold for no other instance.
 type SlotKey = (ProviderBinding, Option<Value>, Option<Address>);
-type StartResult = Result<Arc<Running>, Vec<Diagnostic>>;
+type StartResult = Result<Arc<RunningProvider>, Vec<Diagnostic>>;
 
 /// A provider that has started, and the location that it points to.
-pub(crate) struct Running {
+pub(crate) struct RunningProvider {
     provider: Arc<dyn Provider>,
-    pub(crate) site: Site,
+    pub(crate) site: ProviderSite,
     /// Has one permit if the provider applies only one change at a time.
     pub(crate) serial: Option<Arc<Semaphore>>,
     pub(super) repeats: ReplyCache,
 }
 
-impl Running {
+impl RunningProvider {
     /// The provider for a call about one address.
     pub(crate) fn at(&self, address: &Address) -> Arc<dyn Provider> {
         self.provider
@@ -58,7 +58,7 @@ impl Running {
     }
 }
 
-impl Deref for Running {
+impl Deref for RunningProvider {
     type Target = dyn Provider;
 
     fn deref(&self) -> &Self::Target {
@@ -67,8 +67,8 @@ impl Deref for Running {
 }
 
 /// A provider with one configuration, started or not.
-pub(crate) struct Slot {
-    pub(crate) reporter: Reporter,
+pub(crate) struct ProviderSlot {
+    pub(crate) reporter: DiagnosticReporter,
     binding: ProviderBinding,
     /// The instances that have this configuration.
     instances: InstanceAddresses,
@@ -77,33 +77,33 @@ pub(crate) struct Slot {
     /// The sensitive and ephemeral parts of the configuration.
     hidden: Vec<Path>,
     server: Option<Server>,
-    site: OnceLock<Site>,
+    site: OnceLock<ProviderSite>,
     started: OnceCell<StartResult>,
     /// Whether the provider was needed for more than its account.
     is_used: AtomicBool,
 }
 
-impl Slot {
+impl ProviderSlot {
     pub(crate) fn package(&self) -> &str {
         &self.binding.package
     }
 
     /// The provider, if it has started and was needed for more than its account.
-    pub(crate) fn in_use(&self) -> Option<Arc<Running>> {
+    pub(crate) fn in_use(&self) -> Option<Arc<RunningProvider>> {
         let running = self.running()?;
         self.is_used.load(Ordering::Relaxed).then_some(running)
     }
 
     /// The provider, if it has started.
-    pub(crate) fn running(&self) -> Option<Arc<Running>> {
+    pub(crate) fn running(&self) -> Option<Arc<RunningProvider>> {
         self.started.get()?.as_ref().ok().cloned()
     }
 }
 
 /// All providers of a run.
-pub(crate) struct Pool {
+pub(crate) struct ProviderPool {
     providers: Arc<dyn Providers>,
-    slots: Mutex<BTreeMap<SlotKey, Arc<Slot>>>,
+    slots: Mutex<BTreeMap<SlotKey, Arc<ProviderSlot>>>,
     types: Mutex<BodyTypes>,
     known_attributes: OnceLock<Arc<KnownAttributes>>,
     addresses: OnceLock<ConfirmedAddresses>,
@@ -166,7 +166,7 @@ impl std::hash::Hash for SchemaId {
     }
 }
 
-impl Pool {
+impl ProviderPool {
     pub(crate) fn new(providers: Arc<dyn Providers>) -> Arc<Self> {
         Arc::new(Self {
             providers,
@@ -262,7 +262,7 @@ impl Pool {
         config: Option<Value>,
         address: &Address,
         sensitive: &[Path],
-    ) -> Arc<Slot> {
+    ) -> Arc<ProviderSlot> {
         // An attribute that is null and one that is left out are the same.
         let complete = |config: &Value| match self.providers.schema(&binding.package) {
             Ok(schema) => Shape::from(&schema.provider).complete(config),
@@ -274,7 +274,7 @@ impl Pool {
 
         let mut slots = self.slots.lock().unwrap_or_else(PoisonError::into_inner);
         let slot = slots.entry(key).or_insert_with(|| {
-            let mut reporter = Reporter::new(address);
+            let mut reporter = DiagnosticReporter::new(address);
             if let (Some(config), Ok(schema)) = (&config, self.providers.schema(&binding.package)) {
                 reporter.hide(
                     config,
@@ -285,7 +285,7 @@ impl Pool {
                     .concat(),
                 );
             }
-            Arc::new(Slot {
+            Arc::new(ProviderSlot {
                 reporter,
                 binding: binding.clone(),
                 instances: Arc::default(),
@@ -306,11 +306,13 @@ impl Pool {
     }
 
     /// Where the provider of a slot points, as far as that is known without starting it.
-    pub(crate) fn site<'s>(&self, slot: &'s Slot) -> &'s Site {
+    pub(crate) fn site<'s>(&self, slot: &'s ProviderSlot) -> &'s ProviderSite {
         slot.site.get_or_init(|| {
             slot.config
                 .as_ref()
-                .map(|config| Site::new(&*self.providers, &slot.binding, config, &slot.hidden))
+                .map(|config| {
+                    ProviderSite::new(&*self.providers, &slot.binding, config, &slot.hidden)
+                })
                 .unwrap_or_default()
                 .reaching(slot.server.as_ref())
         })
@@ -320,7 +322,7 @@ impl Pool {
     /// only if its account has to be compared.
     pub(crate) async fn check_location(
         &self,
-        slot: &Slot,
+        slot: &ProviderSlot,
         record: &Record,
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Result<(), Failed> {
@@ -333,10 +335,11 @@ impl Pool {
         Ok(())
     }
 
-    /// After [`Pool::check_location`], checks that the objects of a record may be deleted there.
+    /// After [`ProviderPool::check_location`], checks that the objects of a record may be deleted
+    /// there.
     pub(crate) fn check_deletion(
         &self,
-        slot: &Slot,
+        slot: &ProviderSlot,
         record: &Record,
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Result<(), Failed> {
@@ -353,10 +356,10 @@ impl Pool {
     /// started only if its account decides that.
     pub(crate) async fn mismatch(
         &self,
-        slot: &Slot,
+        slot: &ProviderSlot,
         location: &Location,
         diagnostics: &mut Vec<Diagnostic>,
-    ) -> Result<Option<location::Mismatch>, Failed> {
+    ) -> Result<Option<location::LocationMismatch>, Failed> {
         let mut checked = self.site(slot).check(location);
         if checked.is_ok() && location.account.is_some() {
             checked = self.get(slot, diagnostics).await?.site.check(location);
@@ -374,19 +377,19 @@ impl Pool {
     /// The provider of a slot, started and configured.
     pub(crate) async fn get(
         &self,
-        slot: &Slot,
+        slot: &ProviderSlot,
         diagnostics: &mut Vec<Diagnostic>,
-    ) -> Result<Arc<Running>, Failed> {
+    ) -> Result<Arc<RunningProvider>, Failed> {
         slot.is_used.store(true, Ordering::Relaxed);
         self.get_for_account(slot, diagnostics).await
     }
 
-    /// Like [`Pool::get`], for a caller that only wants to know the account.
+    /// Like [`ProviderPool::get`], for a caller that only wants to know the account.
     pub(crate) async fn get_for_account(
         &self,
-        slot: &Slot,
+        slot: &ProviderSlot,
         diagnostics: &mut Vec<Diagnostic>,
-    ) -> Result<Arc<Running>, Failed> {
+    ) -> Result<Arc<RunningProvider>, Failed> {
         let started = slot
             .started
             // Boxed, or the future of every call would have room for a provider's start.
@@ -402,14 +405,14 @@ impl Pool {
     /// current object.
     pub(crate) async fn refresh(
         &self,
-        slot: &Slot,
+        slot: &ProviderSlot,
         subject: &super::subject::Subject,
         record: &Record,
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Result<(Value, CurrentObject), Failed> {
         self.check_location(slot, record, diagnostics).await?;
         let provider = self.get(slot, diagnostics).await?;
-        let mut calls = Calls {
+        let mut calls = ProviderCalls {
             provider: &provider,
             subject,
             diagnostics,
@@ -423,7 +426,7 @@ impl Pool {
         &self,
         binding: &ProviderBinding,
         diagnostics: &mut Vec<Diagnostic>,
-    ) -> Result<Arc<Running>, Failed> {
+    ) -> Result<Arc<RunningProvider>, Failed> {
         let started = {
             let slots = self.slots.lock().unwrap_or_else(PoisonError::into_inner);
             slots
@@ -443,7 +446,7 @@ impl Pool {
 
     /// Starts the provider of a slot, unless an interrupt comes first. The errors are returned, so
     /// that every user of the slot gets them. The warnings go only to this caller.
-    async fn start(&self, slot: &Slot, warnings: &mut Vec<Diagnostic>) -> StartResult {
+    async fn start(&self, slot: &ProviderSlot, warnings: &mut Vec<Diagnostic>) -> StartResult {
         let mut diagnostics = Vec::new();
         let started = tokio::select! {
             biased;
@@ -463,9 +466,9 @@ impl Pool {
     /// configures the provider, and asks which account it has logged in to.
     async fn start_configured(
         &self,
-        slot: &Slot,
+        slot: &ProviderSlot,
         diagnostics: &mut Vec<Diagnostic>,
-    ) -> Result<Arc<Running>, Failed> {
+    ) -> Result<Arc<RunningProvider>, Failed> {
         let reporter = &slot.reporter;
         let failed = |failure, diagnostics: &mut Vec<Diagnostic>| {
             diagnostics.push(reporter.failed(&failure));
@@ -488,7 +491,7 @@ impl Pool {
                 .then(|| Arc::new(Semaphore::new(1)))
         };
         let running = |site| {
-            Arc::new(Running {
+            Arc::new(RunningProvider {
                 provider: BatchingProvider::wrap(Arc::clone(&provider), &schema),
                 site,
                 serial: serial(),
@@ -496,7 +499,7 @@ impl Pool {
             })
         };
         let Some(config) = &slot.config else {
-            return Ok(running(Site::default()));
+            return Ok(running(ProviderSite::default()));
         };
 
         provider.set_instances(Arc::clone(&slot.instances));
@@ -514,24 +517,24 @@ impl Pool {
         let config = shape.complete(config);
         provider.mark_sensitive(&config, &slot.hidden);
         reporter.optional(
-            Phase::Configure,
+            CallPhase::Configure,
             provider.validate(Subject::Provider, &config).await,
             diagnostics,
         )?;
         reporter.optional(
-            Phase::Configure,
+            CallPhase::Configure,
             provider.configure(&config).await,
             diagnostics,
         )?;
 
         let site = self.site(slot);
         if site.location().is_none() {
-            return Ok(running(Site::default()));
+            return Ok(running(ProviderSite::default()));
         }
         // Failing to determine the account matters only for records that have one.
         let mut errors = Vec::new();
         let account = reporter
-            .optional(Phase::Configure, provider.account().await, &mut errors)
+            .optional(CallPhase::Configure, provider.account().await, &mut errors)
             .map(Option::flatten);
         let reason = || {
             errors
@@ -560,7 +563,7 @@ impl Pool {
 
     /// Asks every running provider to finish its current work soon.
     pub(crate) async fn stop(&self) {
-        let started: Vec<Arc<Running>> = {
+        let started: Vec<Arc<RunningProvider>> = {
             let slots = self.slots.lock().unwrap_or_else(PoisonError::into_inner);
             slots.values().filter_map(|slot| slot.running()).collect()
         };

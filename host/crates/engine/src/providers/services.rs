@@ -8,17 +8,17 @@ use pravo_model::provider::Providers;
 use pravo_model::{Address, Value};
 
 use crate::diagnostics::Failed;
-use crate::providers::calls::Calls;
+use crate::providers::calls::ProviderCalls;
 use crate::providers::ephemerals::Ephemerals;
-use crate::providers::pool::{Pool, Slot};
+use crate::providers::pool::{ProviderPool, ProviderSlot};
 use crate::providers::subject::Subject;
 use crate::records::CurrentObject;
 use crate::run::observer::{Observer, RunEvent};
 
 /// Providers, open ephemerals and completed reads. A conversation that restarts does not repeat any
 /// read.
-pub(crate) struct Services {
-    pub(crate) pool: Arc<Pool>,
+pub(crate) struct RunServices {
+    pub(crate) pool: Arc<ProviderPool>,
     pub(crate) observer: Arc<dyn Observer>,
     pub(crate) ephemerals: Ephemerals,
     reads: Mutex<HashMap<Address, CurrentObject>>,
@@ -26,10 +26,10 @@ pub(crate) struct Services {
     results: Mutex<HashMap<Address, (Value, Value)>>,
 }
 
-impl Services {
+impl RunServices {
     pub(crate) fn new(providers: &Arc<dyn Providers>, observer: &Arc<dyn Observer>) -> Arc<Self> {
         Arc::new(Self {
-            pool: Pool::new(Arc::clone(providers)),
+            pool: ProviderPool::new(Arc::clone(providers)),
             observer: Arc::clone(observer),
             ephemerals: Ephemerals::default(),
             reads: Mutex::default(),
@@ -64,7 +64,7 @@ impl Services {
     pub(crate) async fn read_data(
         &self,
         subject: &Subject,
-        slot: &Slot,
+        slot: &ProviderSlot,
         config: &Value,
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Result<Value, Failed> {
@@ -79,7 +79,7 @@ impl Services {
         self.observer.event(RunEvent::Reading {
             address: subject.address().clone(),
         });
-        let value = Calls {
+        let value = ProviderCalls {
             provider: &provider,
             subject,
             diagnostics,

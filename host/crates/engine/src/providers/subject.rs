@@ -23,8 +23,8 @@ use pravo_secrets::schema_paths::{holds_secrets, sensitive_paths};
 
 use crate::behaviour::Behaviour;
 use crate::bodies::Body;
-use crate::diagnostics::Reporter;
-use crate::providers::pool::{BodyType, Pool};
+use crate::diagnostics::DiagnosticReporter;
+use crate::providers::pool::{BodyType, ProviderPool};
 use crate::records::Record;
 use crate::records::attributes::KnownAttributes;
 use crate::secrets::marks;
@@ -33,7 +33,7 @@ use crate::shape::Shape;
 /// A body or a record, with its type.
 #[derive(Clone)]
 pub(crate) struct Subject {
-    pub(crate) reporter: Reporter,
+    pub(crate) reporter: DiagnosticReporter,
     pub(crate) kind: Kind,
     pub(crate) type_name: Arc<str>,
     pub(crate) binding: Arc<ProviderBinding>,
@@ -62,13 +62,13 @@ impl Subject {
     /// # Errors
     /// If the provider or the type is unknown.
     pub(crate) fn new(
-        pool: &Pool,
+        pool: &ProviderPool,
         binding: &Arc<ProviderBinding>,
         kind: Kind,
         type_name: &Arc<str>,
         address: &Address,
     ) -> Result<Self, Diagnostic> {
-        let reporter = Reporter::new(address);
+        let reporter = DiagnosticReporter::new(address);
         let schema = pool
             .providers()
             .schema(&binding.package)
@@ -108,7 +108,7 @@ impl Subject {
     }
 
     /// The subject for a record, with its own type or the one to which that was renamed.
-    pub(crate) fn of_record(pool: &Pool, record: &Record) -> Result<Self, Diagnostic> {
+    pub(crate) fn of_record(pool: &ProviderPool, record: &Record) -> Result<Self, Diagnostic> {
         Self::of_stored_type(pool, record).or_else(|error| {
             let binding = Arc::new(record.binding.clone());
             let kind = record.head.kind;
@@ -119,7 +119,7 @@ impl Subject {
     }
 
     /// The subject for a record, with the type that it was stored as.
-    pub(crate) fn of_stored_type(pool: &Pool, record: &Record) -> Result<Self, Diagnostic> {
+    pub(crate) fn of_stored_type(pool: &ProviderPool, record: &Record) -> Result<Self, Diagnostic> {
         Self::new(
             pool,
             &Arc::new(record.binding.clone()),
@@ -131,11 +131,11 @@ impl Subject {
 
     /// An action, with the secrets of its body hidden.
     pub(crate) fn of_action(
-        pool: &Pool,
+        pool: &ProviderPool,
         binding: &Arc<ProviderBinding>,
         body: &Body,
     ) -> Result<Self, Diagnostic> {
-        let reporter = Reporter::new(&body.address);
+        let reporter = DiagnosticReporter::new(&body.address);
         let schema = pool
             .providers()
             .schema(&binding.package)

@@ -21,7 +21,7 @@ use crate::shape::Shape;
 const DEPTH: usize = 3;
 
 /// An attribute or block of a schema.
-pub(crate) struct Declared {
+pub(crate) struct DeclaredAttribute {
     /// Names joined by dots.
     pub(crate) path: String,
     pub(crate) is_computed: bool,
@@ -29,7 +29,7 @@ pub(crate) struct Declared {
 }
 
 /// Lists the attributes and blocks of a type, down to [`DEPTH`] levels.
-pub(crate) fn of(shape: Shape<'_>) -> Vec<Declared> {
+pub(crate) fn of(shape: Shape<'_>) -> Vec<DeclaredAttribute> {
     let mut found = Vec::new();
     add_shape(shape, "", DEPTH, &mut found);
     found
@@ -37,12 +37,12 @@ pub(crate) fn of(shape: Shape<'_>) -> Vec<Declared> {
 
 /// Adds the attributes and blocks of `shape` to `found`, down to `depth` levels. Each path starts
 /// with `prefix`.
-fn add_shape(shape: Shape<'_>, prefix: &str, depth: usize, found: &mut Vec<Declared>) {
+fn add_shape(shape: Shape<'_>, prefix: &str, depth: usize, found: &mut Vec<DeclaredAttribute>) {
     let Some(depth) = depth.checked_sub(1) else {
         return;
     };
     for (name, attribute) in shape.attributes() {
-        let declared = |path| Declared {
+        let declared = |path| DeclaredAttribute {
             path,
             is_computed: attribute.computed,
             is_read_only: attribute.computed && !attribute.optional,
@@ -61,7 +61,7 @@ fn add_shape(shape: Shape<'_>, prefix: &str, depth: usize, found: &mut Vec<Decla
     }
 
     for (name, nested) in shape.blocks() {
-        found.push(Declared {
+        found.push(DeclaredAttribute {
             path: format!("{prefix}{name}"),
             is_computed: false,
             is_read_only: false,

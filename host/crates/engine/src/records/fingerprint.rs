@@ -19,7 +19,7 @@ use crate::secrets::marks;
 use crate::shape::{Shape, clear};
 
 /// The inputs of a fingerprint.
-pub(crate) struct Input<'a> {
+pub(crate) struct FingerprintInput<'a> {
     pub(crate) kind: Kind,
     pub(crate) type_name: &'a str,
     /// The result of [`provider`].
@@ -37,7 +37,7 @@ pub(crate) struct Input<'a> {
 }
 
 /// Computes the fingerprint. Returns `None` if the body contains unknowns.
-pub(crate) fn fingerprint(key: &[u8; 32], input: &Input<'_>) -> Option<Fingerprint> {
+pub(crate) fn fingerprint(key: &[u8; 32], input: &FingerprintInput<'_>) -> Option<Fingerprint> {
     let buffer = &mut Vec::with_capacity(1024);
     let mut writer = HashWriter { buffer };
     writer.text(match input.kind {
@@ -67,7 +67,7 @@ pub(crate) type LoginDigest = [u8; 4];
 
 /// How the fingerprint of a record relates to its body.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Match {
+pub(crate) enum FingerprintMatch {
     /// The record or the body has no fingerprint.
     #[default]
     Unknown,
@@ -139,18 +139,18 @@ impl Fingerprints {
 
     /// Compares the fingerprint of a record with these. Also returns whether the record has the
     /// variant for an ignored difference.
-    pub(crate) fn compare(self, recorded: Fingerprint) -> (Match, bool) {
+    pub(crate) fn compare(self, recorded: Fingerprint) -> (FingerprintMatch, bool) {
         let with_its_login = Self {
             login: self.login.and(recorded.0.last_chunk().copied()),
             ..self
         };
         let ignored = with_its_login.select(true) == recorded;
         let found = if self.select(ignored) == recorded {
-            Match::Same
+            FingerprintMatch::Same
         } else if with_its_login.select(ignored) == recorded {
-            Match::OtherLogin
+            FingerprintMatch::OtherLogin
         } else {
-            Match::Different
+            FingerprintMatch::Different
         };
         (found, ignored)
     }
@@ -435,7 +435,7 @@ mod tests {
             block(Nesting::List, schema([("size", optional(Type::Number))])),
         );
         let shape = Shape::from(&sample);
-        let input = Input {
+        let input = FingerprintInput {
             kind: Kind::Resource,
             type_name: "t",
             provider: b"h",

@@ -10,7 +10,7 @@ use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView};
 use pravo_model::{Address, Location};
 use serde::{Deserialize, Serialize};
 
-use super::location::Site;
+use super::location::ProviderSite;
 
 /// The value of [`AnnotationKey::ImportedLocations`].
 #[derive(Default, Serialize, Deserialize)]
@@ -33,7 +33,7 @@ impl ImportedLocations {
     }
 
     /// Whether the running provider of an instance points where it did at the import.
-    pub(crate) fn is_unchanged(&self, instance: &Address, site: &Site) -> bool {
+    pub(crate) fn is_unchanged(&self, instance: &Address, site: &ProviderSite) -> bool {
         self.by_instance
             .get(instance)
             .is_some_and(|imported| site.check(imported).is_ok())

@@ -1,15 +1,15 @@
 //! Every object is stored with the location in which it was created or last read, and is never
 //! handed to a provider that points to a different one.
 //!
-//! [`Site::admit`] is the only way to get the provider's own bytes back for a
+//! [`ProviderSite::admit`] is the only way to get the provider's own bytes back for a
 //! call.
 //!
 //! A server with the recorded identity may have another address, as behind a tunnel. A copy that
 //! was restored from a backup looks the same, so nothing is deleted or considered deleted there,
 //! and records keep their address, until `--relocate` or `--also-at` confirms the new one.
 //!
-//! At any of a server's confirmed addresses, a [`Site`] has the first of them as its own and lists
-//! the others. So a record is the same wherever it was written.
+//! At any of a server's confirmed addresses, a [`ProviderSite`] has the first of them as its own
+//! and lists the others. So a record is the same wherever it was written.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,7 +43,7 @@ pub(crate) const AUTHORITY: &str = "cluster authority";
 
 /// Where a provider with one configuration points.
 #[derive(Clone, Default)]
-pub(crate) struct Site {
+pub(crate) struct ProviderSite {
     /// `None` if the provider's objects do not live in a service.
     location: Option<Location>,
     probe: AccountProbe,
@@ -61,7 +61,7 @@ enum AccountProbe {
 }
 
 /// An object that may be handed to a provider.
-pub(crate) struct Admitted {
+pub(crate) struct AdmittedObject {
     /// The provider's own private bytes.
     pub(crate) private: Vec<u8>,
     location: Option<Location>,
@@ -69,14 +69,14 @@ pub(crate) struct Admitted {
 
 /// Why a recorded location is not known to be the current one.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Mismatch {
+pub(crate) enum LocationMismatch {
     /// They differ. There is a line for each setting.
     Different(String),
     /// The addresses are the same, but asking for the account has failed for this reason.
     UnknownAccount(String),
 }
 
-impl Site {
+impl ProviderSite {
     /// Determines as much as possible without starting the provider. Settings that depend on the
     /// `hidden` parts of the configuration are stored as hashes.
     pub(crate) fn new(
@@ -160,7 +160,7 @@ impl Site {
     ///
     /// The addresses are compared first, and then the accounts. If there are no accounts to
     /// compare, the logins take their place. The error describes each difference.
-    pub(crate) fn check(&self, recorded: &Location) -> Result<(), Mismatch> {
+    pub(crate) fn check(&self, recorded: &Location) -> Result<(), LocationMismatch> {
         let Some(current) = &self.location else {
             return Ok(());
         };
@@ -179,7 +179,7 @@ impl Site {
         if self.is_detour
             && let Some(line) = authority_difference(recorded, current)
         {
-            return Err(Mismatch::Different(line));
+            return Err(LocationMismatch::Different(line));
         }
 
         match (&recorded.account, &current.account, &self.probe) {
@@ -189,7 +189,7 @@ impl Site {
                 }
             }
             (Some(_), None, AccountProbe::Failed(reason)) if lines.is_empty() => {
-                return Err(Mismatch::UnknownAccount(reason.clone()));
+                return Err(LocationMismatch::UnknownAccount(reason.clone()));
             }
             (Some(_), None, AccountProbe::Failed(_) | AccountProbe::NotYet) => {}
             _ => {
@@ -207,7 +207,7 @@ impl Site {
         if lines.is_empty() {
             Ok(())
         } else {
-            Err(Mismatch::Different(lines.join("\n")))
+            Err(LocationMismatch::Different(lines.join("\n")))
         }
     }
 
@@ -232,7 +232,7 @@ impl Site {
     /// Checks that an admitted object may also be deleted here, or considered deleted. That takes
     /// the recorded address or a confirmed one, whereas the server's identity is enough for
     /// [`Self::admit`].
-    pub(crate) fn check_deletion(&self, handle: &Handle) -> Result<(), Mismatch> {
+    pub(crate) fn check_deletion(&self, handle: &Handle) -> Result<(), LocationMismatch> {
         let Some((recorded, current)) = handle.location().zip(self.location()) else {
             return Ok(());
         };
@@ -240,7 +240,7 @@ impl Site {
         if lines.is_empty() || is_reached_by(current, recorded) {
             return Ok(());
         }
-        Err(Mismatch::Different(format!(
+        Err(LocationMismatch::Different(format!(
             "{}\nThis server has the recorded identity, but so would a copy of it. pravo does not \
              delete objects there, or consider them deleted, until you confirm the address.",
             lines.join("\n")
@@ -249,7 +249,7 @@ impl Site {
 
     /// Checks that an object lives here, and returns what a call to the provider needs, with the
     /// location to record afterwards. An object without a location is admitted anywhere.
-    pub(crate) fn admit(&self, handle: &Handle) -> Result<Admitted, Mismatch> {
+    pub(crate) fn admit(&self, handle: &Handle) -> Result<AdmittedObject, LocationMismatch> {
         let mut location = self.location.clone();
         if let (Some(recorded), Some(location)) = (handle.location(), &mut location) {
             self.check(recorded)?;
@@ -270,14 +270,14 @@ impl Site {
                     .or_insert_with(|| value.clone());
             }
         }
-        Ok(Admitted {
+        Ok(AdmittedObject {
             private: handle.private.clone(),
             location,
         })
     }
 }
 
-impl Admitted {
+impl AdmittedObject {
     /// The handle for an object that the provider has returned with these private bytes.
     pub(crate) fn locate(&self, private: Vec<u8>) -> Handle {
         Handle {
@@ -295,7 +295,7 @@ impl Admitted {
     }
 }
 
-impl Mismatch {
+impl LocationMismatch {
     pub(crate) fn of_accounts(then: &str, now: &str) -> Self {
         Self::Different(format!("account: {then:?} -> {now:?}"))
     }
@@ -332,7 +332,7 @@ impl Mismatch {
         error.with_path(address.to_string())
     }
 
-    /// The reverse of [`Mismatch::about`].
+    /// The reverse of [`LocationMismatch::about`].
     pub(crate) fn of_error(error: &Diagnostic) -> Option<Self> {
         match &*error.code {
             DISPLACED => Some(Self::Different(error.detail.clone())),
@@ -511,17 +511,17 @@ fn shown(setting: Option<&String>) -> String {
 mod tests {
     use super::*;
 
-    fn site(region: &str, profile: &str) -> Site {
+    fn site(region: &str, profile: &str) -> ProviderSite {
         let mut location = Location::default();
         location.address.insert("region".into(), region.into());
         location.login.insert("profile".into(), profile.into());
-        Site {
+        ProviderSite {
             location: Some(location),
-            ..Site::default()
+            ..ProviderSite::default()
         }
     }
 
-    fn stored(site: &Site) -> Vec<u8> {
+    fn stored(site: &ProviderSite) -> Vec<u8> {
         site.admit(Handle::NONE)
             .unwrap()
             .locate(b"own\nbytes".to_vec())
@@ -533,11 +533,11 @@ mod tests {
         (handle.location().cloned(), handle.private)
     }
 
-    fn verdict(then: &Site, now: &Site) -> String {
+    fn verdict(then: &ProviderSite, now: &ProviderSite) -> String {
         match now.admit(&stored(then).try_into().unwrap()) {
             Ok(admitted) => String::from_utf8(admitted.private).unwrap(),
-            Err(Mismatch::Different(lines)) => lines,
-            Err(Mismatch::UnknownAccount(reason)) => format!("unknown: {reason}"),
+            Err(LocationMismatch::Different(lines)) => lines,
+            Err(LocationMismatch::UnknownAccount(reason)) => format!("unknown: {reason}"),
         }
     }
 
@@ -618,7 +618,9 @@ mod tests {
         assert_eq!(stored(&shop), fixture);
         assert_eq!(
             in_project("bank").check(&split(fixture).0.unwrap()),
-            Err(Mismatch::Different(r#"project: "shop" -> "bank""#.into()))
+            Err(LocationMismatch::Different(
+                r#"project: "shop" -> "bank""#.into()
+            ))
         );
         // An older record learns the detail, and a login without it does not erase it.
         for (then, now) in [(&unknown, &shop), (&shop, &unknown)] {
@@ -627,7 +629,7 @@ mod tests {
         }
     }
 
-    fn confirmed(site: Site) -> Site {
+    fn confirmed(site: ProviderSite) -> ProviderSite {
         let mut addresses = addresses_of(self::site("a", "me").location().unwrap());
         add_address(&mut addresses, self::site("b", "me").location().unwrap());
         site.reaching(Some(&Server {
@@ -673,7 +675,7 @@ mod tests {
         }
     }
 
-    fn component(forge: &str, granted: &str) -> Site {
+    fn component(forge: &str, granted: &str) -> ProviderSite {
         let (mut site, granted) = (
             site("a", "me"),
             granted
@@ -740,7 +742,7 @@ mod tests {
     #[test]
     fn a_provider_cannot_forge_a_location() {
         let forged = stored(&site("elsewhere", "me"));
-        let kept = Site::default()
+        let kept = ProviderSite::default()
             .admit(Handle::NONE)
             .unwrap()
             .locate(forged.clone());

@@ -38,5 +38,5 @@ pub(crate) use self::marks::{marks_after_read, recorded_marks};
 pub(crate) use self::record::{
     CurrentObject, Deposed, Handle, Head, Intent, LastRead, Object, Record,
 };
-pub(crate) use self::stored::Load;
+pub(crate) use self::stored::LoadRecords;
 pub use self::stored::{may_have_affected, restored_head, shown_read_time};

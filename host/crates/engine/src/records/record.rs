@@ -81,7 +81,7 @@ pub(crate) struct Handle {
     /// Where the object was created or last read. `None` if it lives in no service, or if an early
     /// release or another program has recorded it.
     pub(super) location: Option<Box<Location>>,
-    /// The provider's own bytes. Only [`super::location::Site::admit`] hands them out.
+    /// The provider's own bytes. Only [`super::location::ProviderSite::admit`] hands them out.
     pub(super) private: Vec<u8>,
 }
 

@@ -28,7 +28,7 @@ const ASSUMED: Timestamp = Timestamp(3);
 pub(crate) struct UnreadableLocation;
 
 /// Reads the engine's records from a state. See [`StateView`] for what each method returns.
-pub(crate) trait Load: StateView {
+pub(crate) trait LoadRecords: StateView {
     fn load(&self, address: &Address) -> Result<Option<Record>, StateError> {
         decode(self.record(address)?)
     }
@@ -89,7 +89,7 @@ pub(crate) trait Load: StateView {
     }
 }
 
-impl<V: StateView + ?Sized> Load for V {}
+impl<V: StateView + ?Sized> LoadRecords for V {}
 
 fn decode(record: Option<state::Record>) -> Result<Option<Record>, StateError> {
     record.map(Record::try_from).transpose()

@@ -25,7 +25,8 @@ fn strip(record: &mut Record) {
     record.object.as_mut().unwrap().private.clear();
 }
 
-/// Only Terraform has applied `a`, `b` and these resources. One is inside the one that its note names.
+/// Only Terraform has applied `a`, `b` and these resources. One is inside the one that its note
+/// names.
 pub(super) async fn first_day(others: impl IntoIterator<Item = (&str, Struct)>) -> Bench {
     let mut bench = accounts::bench();
     bench.script.settings.language = Language::Terraform;

@@ -4,7 +4,7 @@ use pravo_model::schema::AttributeKind;
 use pravo_model::specification::{Body, IgnoreChanges, Instance, Kind, Meta};
 use pravo_model::{Dependencies, Name, Type, Value};
 
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::records::Record;
 use crate::records::ledger::Extent;
@@ -13,7 +13,7 @@ use crate::shape::{Shape, each};
 /// Returns the body that would create the object of the record `old`, and that object without its
 /// volatile attributes. The error says why there is no such body.
 pub(super) fn of_record(
-    pool: &Pool,
+    pool: &ProviderPool,
     instances: &[Instance],
     old: &Record,
 ) -> Result<(Body, Value), String> {

@@ -11,7 +11,7 @@ use serde_json::value::RawValue;
 
 use super::{moves, with_managed_object};
 use crate::records::ledger::{Extent, Ledger};
-use crate::records::{Load, Object, Record};
+use crate::records::{LoadRecords, Object, Record};
 use crate::secrets::marks;
 
 /// The change that one transaction made to one object.

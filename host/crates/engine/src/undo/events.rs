@@ -6,7 +6,7 @@ use pravo_model::Address;
 use pravo_model::state::{StateCommand, StateError, StateView, TransactionId, TransactionRecord};
 
 use super::{moves, with_managed_object};
-use crate::records::Load;
+use crate::records::LoadRecords;
 use crate::records::ledger::Ledger;
 
 /// How an address gained or lost its object.

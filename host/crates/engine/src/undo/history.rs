@@ -18,7 +18,7 @@ use crate::apply::imports::is_restorable;
 use crate::diagnostics::some_of;
 use crate::providers::subject::Subject;
 use crate::records::ledger::Extent;
-use crate::records::{Load, Record};
+use crate::records::{LoadRecords, Record};
 use crate::run::failure::Failure;
 
 impl Undo {

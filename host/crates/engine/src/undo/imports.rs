@@ -14,7 +14,7 @@ use crate::apply::imports;
 use crate::providers::subject::Subject;
 use crate::records::ledger::Extent;
 use crate::records::ledger::Ledger;
-use crate::records::{Load, Object, Record, recorded_marks};
+use crate::records::{LoadRecords, Object, Record, recorded_marks};
 use crate::secrets::marks;
 
 /// The last import at each address, by the record's current address.

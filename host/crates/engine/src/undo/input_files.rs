@@ -9,7 +9,7 @@ use pravo_model::state::{StateError, StateView, TransactionId};
 use super::{Undo, moves};
 use crate::providers::subject::Subject;
 use crate::records::ledger::{Ledger, input_files};
-use crate::records::{Load, Record};
+use crate::records::{LoadRecords, Record};
 
 impl Undo {
     /// Returns an error if the `earlier` record, from the time `then`, cannot be restored from the

@@ -10,7 +10,7 @@ use super::{NOW, Undo, irreversible, with_managed_object};
 use crate::plan::drop_blocked_moves;
 use crate::providers::subject::Subject;
 use crate::records::ledger::{Extent, Ledger};
-use crate::records::{Load, recorded_marks};
+use crate::records::{LoadRecords, recorded_marks};
 use crate::run::failure::Failure;
 use crate::secrets::marks;
 

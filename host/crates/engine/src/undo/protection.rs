@@ -10,15 +10,15 @@ use pravo_model::specification::{Body, InstanceId};
 use pravo_model::state::{StateError, StateView, TransactionId};
 use pravo_model::{Address, Name, Path, Value};
 
-use crate::front_end::survey::Found;
+use crate::front_end::survey::SurveyItem;
 use crate::objects::losses::Loss;
 use crate::objects::names;
 use crate::plan::{configured_deletion_settings, protected_loss};
 use crate::providers::instances::PassedInstances;
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::records::ledger::Ledger;
-use crate::records::{Load, Record};
+use crate::records::{LoadRecords, Record};
 
 /// A provider instance with the [`names::qualifiers`] of an object.
 type ObjectName = (Address, Vec<(String, String)>);
@@ -42,15 +42,15 @@ pub(super) struct Protection {
 
 impl Protection {
     /// Notes a provider instance, or what a body says about deleting its object.
-    pub(super) fn add(&mut self, providers: &dyn Providers, found: &Found) {
+    pub(super) fn add(&mut self, providers: &dyn Providers, found: &SurveyItem) {
         match found {
-            Found::Instance(instance) => {
+            SurveyItem::Instance(instance) => {
                 _ = self.instances.insert(
                     instance.id,
                     (instance.address.clone(), instance.binding.package.clone()),
                 )
             }
-            Found::Body(body) => {
+            SurveyItem::Body(body) => {
                 if body.meta.prevent_destroy {
                     // The move may not have been applied yet.
                     self.protected.extend(
@@ -93,7 +93,7 @@ impl Protection {
     /// moved them back.
     pub(super) fn follow_records(
         &mut self,
-        pool: &Pool,
+        pool: &ProviderPool,
         state: &dyn StateView,
         is_declared: impl Fn(&Address) -> bool,
     ) -> Result<(), StateError> {
@@ -141,7 +141,7 @@ impl Protection {
 
     /// Protects the object of a current record if it existed before its create, which only took it
     /// over. Returns whether it did.
-    pub(super) fn add_record(&mut self, pool: &Pool, current: &Record) -> bool {
+    pub(super) fn add_record(&mut self, pool: &ProviderPool, current: &Record) -> bool {
         let flag = Subject::of_record(pool, current).ok().and_then(|subject| {
             let path = Path::attribute(subject.features().preexisting.clone()?);
             Some(subject.restore_attribute(current.object.as_ref()?, &path))
@@ -157,7 +157,7 @@ impl Protection {
     /// specification or else in the `current` record.
     pub(super) fn keep_settings(
         &self,
-        pool: &Pool,
+        pool: &ProviderPool,
         current: Option<&Record>,
         body: &mut Body,
         object: &mut Value,

@@ -14,7 +14,7 @@ use super::shared::ObjectOwners;
 use super::{NOW, Undo, irreversible, with_managed_object};
 use crate::providers::subject::Subject;
 use crate::records::ledger::Extent;
-use crate::records::{Intent, LastRead, Load, Record, recorded_marks};
+use crate::records::{Intent, LastRead, LoadRecords, Record, recorded_marks};
 use crate::secrets::marks;
 
 /// What has happened at an address that had a record.

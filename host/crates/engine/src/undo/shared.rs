@@ -8,39 +8,39 @@ use std::collections::HashMap;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Value};
 
-use crate::objects::{Description, Index, Side};
-use crate::providers::pool::Pool;
+use crate::objects::{ObjectDescription, ObjectIndex, ObjectSide};
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::records::Record;
 
 /// Records whose types declare how to recognise their objects.
 #[derive(Default)]
-pub(super) struct OtherRecords(Index);
+pub(super) struct OtherRecords(ObjectIndex);
 
 impl OtherRecords {
-    pub(super) fn add(&mut self, pool: &Pool, record: &Record) {
+    pub(super) fn add(&mut self, pool: &ProviderPool, record: &Record) {
         if let Some(object) = describe(pool, record) {
             self.0.add(object);
         }
     }
 
     /// Another address that has this record's object.
-    pub(super) fn owner_of(&self, pool: &Pool, record: &Record) -> Option<&Address> {
+    pub(super) fn owner_of(&self, pool: &ProviderPool, record: &Record) -> Option<&Address> {
         let same = self.0.same(&describe(pool, record)?);
         let mut addresses = same.into_iter().map(|(other, _)| &other.address);
         addresses.find(|address| **address != record.address)
     }
 }
 
-fn describe(pool: &Pool, record: &Record) -> Option<Description> {
+fn describe(pool: &ProviderPool, record: &Record) -> Option<ObjectDescription> {
     // A provider that identifies its objects reports both cases itself.
     let subject = Subject::of_record(pool, record)
         .ok()
         .filter(|subject| subject.has_declarations() && !subject.features().identifies_objects)?;
-    Some(Description::stored(
+    Some(ObjectDescription::stored(
         &subject,
         record,
-        Side::Prior,
+        ObjectSide::Prior,
         record.object.as_ref()?,
     ))
 }
@@ -49,17 +49,18 @@ fn describe(pool: &Pool, record: &Record) -> Option<Description> {
 /// forgotten record returns, so this covers all types.
 #[derive(Default)]
 pub(super) struct ObjectOwners {
-    objects: Index,
+    objects: ObjectIndex,
     /// Local files, by their type and their identity.
     local: HashMap<(String, Vec<Value>), Address>,
 }
 
 impl ObjectOwners {
-    pub(super) fn add(&mut self, pool: &Pool, record: &Record) {
+    pub(super) fn add(&mut self, pool: &ProviderPool, record: &Record) {
         if let Ok(subject) = Subject::of_record(pool, record)
             && subject.kind == Kind::Resource
         {
-            Description::all_stored(&subject, record).for_each(|object| self.objects.add(object));
+            ObjectDescription::all_stored(&subject, record)
+                .for_each(|object| self.objects.add(object));
             self.local
                 .extend(local_key(&subject, record).map(|key| (key, record.address.clone())));
         }
@@ -70,7 +71,8 @@ impl ObjectOwners {
         if let Some(key) = local_key(subject, record) {
             return self.local.get(&key).cloned();
         }
-        let object = Description::stored(subject, record, Side::Prior, record.object.as_ref()?);
+        let object =
+            ObjectDescription::stored(subject, record, ObjectSide::Prior, record.object.as_ref()?);
         let owner = if subject.is_local_file() {
             self.objects.overlapping(&object).next()
         } else if object.is_identified() {

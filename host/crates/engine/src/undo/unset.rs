@@ -13,7 +13,7 @@ use pravo_model::{Name, Type, Value};
 
 use super::replay::Replay;
 use crate::providers::instances::slot_of;
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::records::Record;
 use crate::shape::clear;
@@ -24,7 +24,7 @@ use crate::shape::clear;
 /// `earlier` is the object to restore, `written` the configuration that the specification has now,
 /// and `current` the present record.
 pub(super) fn leave_out(
-    pool: &Pool,
+    pool: &ProviderPool,
     body: &mut Body,
     earlier: &Value,
     written: &Value,
@@ -64,7 +64,7 @@ pub(super) fn leave_out(
 /// have been written, even if the specification no longer shows that. The plan reports any other
 /// error.
 pub(super) async fn leave_out_rejected(
-    pool: &Pool,
+    pool: &ProviderPool,
     replay: &mut Replay,
     wanted: &BTreeMap<Address, (Subject, Value)>,
 ) {

@@ -13,18 +13,18 @@ use pravo_model::state::{Change, StateError, StateView, Status};
 
 use super::{AlteredObject, RecheckPlan};
 use crate::objects::effects::{touched_by_deletions, touched_by_update};
-use crate::objects::{Description, Index, Side, Tie};
+use crate::objects::{LossReason, ObjectDescription, ObjectIndex, ObjectSide};
 use crate::plan::{Content, Referrers, StepTarget};
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
-use crate::records::{Head, LastRead, Load, Record};
+use crate::records::{Head, LastRead, LoadRecords, Record};
 
 /// Finds what the steps of a plan may affect. Also returns the changes that mark those records.
 /// `state` must already include the plan's moves and findings.
 pub(in crate::apply) fn select(
     content: &Content,
     state: &dyn StateView,
-    pool: &Pool,
+    pool: &ProviderPool,
     verify: Option<Verify>,
 ) -> Result<(RecheckPlan, Vec<Change>), StateError> {
     let changes = RoundChanges::of(content, state, pool)?;
@@ -59,7 +59,9 @@ pub(in crate::apply) fn select(
     if !changes.deleted.is_empty() && has_uncertain_record(state)? {
         // An interrupted create may have left a container whose keys are not known, and that may be
         // inside anything.
-        let objects = index.all(Side::Prior).chain(index.all(Side::Planned));
+        let objects = index
+            .all(ObjectSide::Prior)
+            .chain(index.all(ObjectSide::Planned));
         let contents = objects.filter(|object| object.keys.has(Relation::Inside));
         after_deletions.extend(contents.map(|object| object.address.clone()));
     }
@@ -100,7 +102,7 @@ pub(in crate::apply) fn select(
 /// other addresses have `changed` or are `gone`.
 pub(in crate::apply) fn affected_in_turn(
     state: &dyn StateView,
-    pool: &Pool,
+    pool: &ProviderPool,
     changed: &[Address],
     gone: &[Address],
 ) -> Result<BTreeSet<Address>, StateError> {
@@ -112,7 +114,7 @@ pub(in crate::apply) fn affected_in_turn(
         for address in addresses {
             let record = state.load(address)?;
             let stored = record.iter().flat_map(|record| describe(pool, record));
-            objects.extend(stored.filter(|object| object.side == Side::Prior));
+            objects.extend(stored.filter(|object| object.side == ObjectSide::Prior));
         }
     }
 
@@ -133,7 +135,7 @@ pub(in crate::apply) fn affected_in_turn(
 /// records that are already unverified, or that have no object outside of the state.
 pub(in crate::apply) fn marks<'a>(
     state: &dyn StateView,
-    pool: &Pool,
+    pool: &ProviderPool,
     addresses: impl IntoIterator<Item = &'a Address>,
     mark: LastRead,
 ) -> Result<Vec<Change>, StateError> {
@@ -158,22 +160,26 @@ pub(in crate::apply) fn marks<'a>(
 #[derive(Default)]
 struct RoundChanges<'c> {
     /// Each updated object twice: as it is, and as it is planned.
-    updated: Vec<Description>,
-    deleted: Vec<Description>,
+    updated: Vec<ObjectDescription>,
+    deleted: Vec<ObjectDescription>,
     /// The creates and updates.
     written: Vec<(&'c StepTarget, Subject)>,
 }
 
 impl<'c> RoundChanges<'c> {
     /// Collects the objects that the steps of a plan update, delete and create.
-    fn of(content: &'c Content, state: &dyn StateView, pool: &Pool) -> Result<Self, StateError> {
+    fn of(
+        content: &'c Content,
+        state: &dyn StateView,
+        pool: &ProviderPool,
+    ) -> Result<Self, StateError> {
         let mut changes = Self::default();
         for target in &content.targets {
             let is_update = target.action == Action::Update;
             if is_update || target.deletes() {
                 let side = match target.action {
-                    Action::DeleteDeposed => Side::Deposed,
-                    _ => Side::Prior,
+                    Action::DeleteDeposed => ObjectSide::Deposed,
+                    _ => ObjectSide::Prior,
                 };
                 // In a replacement, the old object may be of another type.
                 let record = state.load(&target.address)?;
@@ -203,10 +209,10 @@ impl<'c> RoundChanges<'c> {
     fn index(
         &self,
         state: &dyn StateView,
-        pool: &Pool,
+        pool: &ProviderPool,
         reads_all: bool,
-    ) -> Result<Index, StateError> {
-        let mut index = Index::default();
+    ) -> Result<ObjectIndex, StateError> {
+        let mut index = ObjectIndex::default();
         let is_needed = !self.deleted.is_empty()
             || self
                 .updated
@@ -238,7 +244,8 @@ impl<'c> RoundChanges<'c> {
 
         for record in state.load_all()? {
             if let Some(subject) = Subject::of_record(pool, &record).ok().filter(is_wanted) {
-                Description::all_stored(&subject, &record).for_each(|object| index.add(object));
+                ObjectDescription::all_stored(&subject, &record)
+                    .for_each(|object| index.add(object));
             }
         }
         let planned = self
@@ -286,21 +293,23 @@ impl<'c> RoundChanges<'c> {
     }
 
     /// Returns the objects that a new object is declared to be the same as, or to overlap with.
-    fn hit_by_creates(&self, index: &Index) -> Vec<Address> {
+    fn hit_by_creates(&self, index: &ObjectIndex) -> Vec<Address> {
         let mut found = Vec::new();
         let deleted: HashSet<_> = self.deleted.iter().map(|old| &old.address).collect();
         let created = self.written.iter().filter(|(target, subject)| {
             creates(target) && subject.is_in_service() && !subject.features().identifies_objects
         });
-        for new in created.filter_map(|(target, _)| index.get(&target.address, Side::Planned)) {
+        for new in created.filter_map(|(target, _)| index.get(&target.address, ObjectSide::Planned))
+        {
             let same = index
                 .same(new)
                 .into_iter()
-                .filter(|(_, tie)| *tie == Tie::Same);
+                .filter(|(_, tie)| *tie == LossReason::Same);
             let others = same.map(|(other, _)| other).chain(index.overlapping(new));
             // An old object that this round deletes is not there to be read.
-            let others = others
-                .filter(|other| other.side == Side::Planned || !deleted.contains(&other.address));
+            let others = others.filter(|other| {
+                other.side == ObjectSide::Planned || !deleted.contains(&other.address)
+            });
             found.extend(
                 others
                     .map(|other| &other.address)
@@ -313,7 +322,7 @@ impl<'c> RoundChanges<'c> {
 
     /// Returns all objects that may share a service with an updated or deleted object. If only one
     /// object is updated or deleted, that object itself is left out.
-    fn everything_nearby(&self, index: &Index) -> Vec<Address> {
+    fn everything_nearby(&self, index: &ObjectIndex) -> Vec<Address> {
         let sources = || {
             self.updated
                 .iter()
@@ -329,8 +338,8 @@ impl<'c> RoundChanges<'c> {
 
         let addresses: HashSet<_> = sources().map(|source| &source.address).collect();
         index
-            .all(Side::Prior)
-            .chain(index.all(Side::Planned))
+            .all(ObjectSide::Prior)
+            .chain(index.all(ObjectSide::Planned))
             .filter(|object| {
                 places
                     .iter()
@@ -346,7 +355,7 @@ impl<'c> RoundChanges<'c> {
     fn add_alterations(
         &self,
         recheck: &mut RecheckPlan,
-        index: &Index,
+        index: &ObjectIndex,
         state: &dyn StateView,
     ) -> Result<(), StateError> {
         let targets: HashMap<_, _> = self
@@ -356,12 +365,15 @@ impl<'c> RoundChanges<'c> {
             .collect();
         let is_created =
             |address: &Address| targets.get(address).is_some_and(|target| creates(target));
-        let deleted = self.deleted.iter().filter(|old| old.side == Side::Prior);
+        let deleted = self
+            .deleted
+            .iter()
+            .filter(|old| old.side == ObjectSide::Prior);
         let deleted: HashSet<_> = deleted.map(|old| &old.address).collect();
 
         // For each altered object, collect the addresses whose steps alter it.
         let mut pairs = BTreeMap::<&Address, BTreeSet<&Address>>::new();
-        let planned = index.all(Side::Planned);
+        let planned = index.all(ObjectSide::Planned);
         for source in self.updated.iter().chain(&self.deleted).chain(planned) {
             let mut altered: Vec<_> = index.altered_by(source).collect();
             if let Some(target) = targets.get(&source.address) {
@@ -369,7 +381,7 @@ impl<'c> RoundChanges<'c> {
             }
             // The first read goes through the provider of the step.
             altered.retain(|object| {
-                object.side != Side::Deposed
+                object.side != ObjectSide::Deposed
                     && object.binding.package == source.binding.package
                     && object.address != source.address
                     && (is_created(&object.address) || !deleted.contains(&object.address))
@@ -425,17 +437,17 @@ fn creates(target: &StepTarget) -> bool {
 }
 
 /// Describes the objects of a record. Returns nothing if they exist only in the state.
-fn describe(pool: &Pool, record: &Record) -> Vec<Description> {
+fn describe(pool: &ProviderPool, record: &Record) -> Vec<ObjectDescription> {
     let subject = Subject::of_record(pool, record).ok().filter(is_real);
     subject.map_or_else(Vec::new, |subject| {
-        Description::all_stored(&subject, record).collect()
+        ObjectDescription::all_stored(&subject, record).collect()
     })
 }
 
 /// Returns the addresses of the records that directly depend on any of the `objects`.
 fn dependents(
     state: &dyn StateView,
-    objects: &[Description],
+    objects: &[ObjectDescription],
 ) -> Result<BTreeSet<Address>, StateError> {
     if objects.is_empty() {
         return Ok(BTreeSet::new());
@@ -454,15 +466,15 @@ fn dependents(
 /// Returns the planned objects that `source` may alter through a key that is not known yet. Such a
 /// key comes from one of the step's dependencies that has keys of the same kind.
 fn possibly_altered<'i>(
-    index: &'i Index,
-    source: &Description,
+    index: &'i ObjectIndex,
+    source: &ObjectDescription,
     target: &StepTarget,
-) -> Vec<&'i Description> {
+) -> Vec<&'i ObjectDescription> {
     let prefixes: Vec<_> = source.keys.unknown(Relation::Alters).collect();
     if prefixes.is_empty() {
         return Vec::new();
     }
-    let has_such_key = |object: &&Description| {
+    let has_such_key = |object: &&ObjectDescription| {
         let keys = object
             .keys
             .get(Relation::Identity)
@@ -473,6 +485,6 @@ fn possibly_altered<'i>(
     let planned = target
         .dependencies
         .iter()
-        .filter_map(|address| index.get(address, Side::Planned));
+        .filter_map(|address| index.get(address, ObjectSide::Planned));
     planned.filter(has_such_key).collect()
 }

@@ -15,8 +15,8 @@ use super::Applier;
 use crate::apply::step::StepContext;
 use crate::bodies::Body;
 use crate::diagnostics::{Failed, some_of};
-use crate::providers::calls::{Calls, PlanInput, Verdict};
-use crate::providers::pool::Slot;
+use crate::providers::calls::{PlanInput, PlanVerdict, ProviderCalls};
+use crate::providers::pool::ProviderSlot;
 use crate::providers::subject::Subject;
 use crate::records::{CurrentObject, Head, LastRead, Record, marks_after_read};
 use crate::run::observer::RunEvent;
@@ -24,7 +24,7 @@ use crate::run::observer::RunEvent;
 /// The read of one object.
 struct FirstRead<'a> {
     record: Record,
-    slot: Arc<Slot>,
+    slot: Arc<ProviderSlot>,
     subject: Subject,
     /// `None` if the evaluation has not produced a known body for the record.
     body: Option<&'a Body>,
@@ -196,7 +196,7 @@ impl FirstRead<'_> {
         // Most differences are harmless, such as an attribute that the service has filled in since
         // the object was created. Only the provider can tell.
         if subject.needs_plan(&recorded, &current.value) {
-            let mut calls = Calls {
+            let mut calls = ProviderCalls {
                 provider: &provider,
                 subject,
                 diagnostics,
@@ -221,7 +221,11 @@ impl FirstRead<'_> {
 
     /// Whether the provider plans no change for the `current` object. An error or a missing body
     /// counts as a change, so that the next plan looks at the object.
-    async fn plans_no_change(&self, calls: &mut Calls<'_>, current: &CurrentObject) -> bool {
+    async fn plans_no_change(
+        &self,
+        calls: &mut ProviderCalls<'_>,
+        current: &CurrentObject,
+    ) -> bool {
         let Some(body) = self.body else {
             return false;
         };
@@ -234,7 +238,7 @@ impl FirstRead<'_> {
             tainted: false,
         };
         let plan = calls.plan(&input).await;
-        plan.is_ok_and(|plan| plan.verdict == Verdict::NoOp)
+        plan.is_ok_and(|plan| plan.verdict == PlanVerdict::NoOp)
     }
 }
 

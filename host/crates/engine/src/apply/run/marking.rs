@@ -8,8 +8,8 @@ use pravo_model::state::Change;
 
 use super::Applier;
 use crate::diagnostics::Failed;
-use crate::providers::calls::Calls;
-use crate::providers::pool::{Pool, Slot};
+use crate::providers::calls::ProviderCalls;
+use crate::providers::pool::{ProviderPool, ProviderSlot};
 use crate::providers::subject::Subject;
 use crate::records::Record;
 
@@ -59,15 +59,15 @@ impl Applier<'_> {
 /// Has the provider mark the object of a record as this root's. Returns the record with the new
 /// handle.
 async fn mark(
-    pool: &Pool,
-    slot: &Slot,
+    pool: &ProviderPool,
+    slot: &ProviderSlot,
     subject: &Subject,
     mut record: Record,
     diagnostics: &mut Vec<Diagnostic>,
 ) -> Result<Record, Failed> {
     let provider = pool.get(slot, diagnostics).await?;
     let object = record.object.as_mut().ok_or(Failed)?;
-    let mut calls = Calls {
+    let mut calls = ProviderCalls {
         provider: &provider,
         subject,
         diagnostics,

@@ -14,8 +14,8 @@ use crate::apply::ledger;
 use crate::apply::recheck::{AlterationBaseline, RecheckReasons, merge, selection};
 use crate::bodies::Body;
 use crate::diagnostics::some_of;
-use crate::providers::calls::{Calls, PlanInput, Verdict};
-use crate::providers::pool::{Pool, Slot};
+use crate::providers::calls::{PlanInput, PlanVerdict, ProviderCalls};
+use crate::providers::pool::{ProviderPool, ProviderSlot};
 use crate::providers::subject::Subject;
 use crate::records::ledger::Ledger;
 use crate::records::{CurrentObject, LastRead, Record, marks_after_read};
@@ -210,8 +210,8 @@ impl Applier<'_> {
 
 /// The read of one object.
 struct RecheckRead<'a> {
-    pool: &'a Pool,
-    slot: &'a Slot,
+    pool: &'a ProviderPool,
+    slot: &'a ProviderSlot,
     subject: &'a Subject,
     body: Option<&'a Body>,
     reasons: &'a RecheckReasons,
@@ -301,7 +301,7 @@ impl RecheckRead<'_> {
         let body = self.body?;
         let value = &object.value;
         let provider = self.pool.get(self.slot, &mut Vec::new()).await.ok()?;
-        let mut calls = Calls {
+        let mut calls = ProviderCalls {
             provider: &provider,
             subject,
             diagnostics: &mut Vec::new(),
@@ -315,7 +315,7 @@ impl RecheckRead<'_> {
             tainted: false,
         };
         let plan = calls.plan(&input).await.ok()?;
-        if plan.verdict == Verdict::Replace || subject.has_drifted(value, &plan.planned) {
+        if plan.verdict == PlanVerdict::Replace || subject.has_drifted(value, &plan.planned) {
             return None;
         }
 

@@ -11,10 +11,10 @@ use super::Applier;
 use crate::apply::schedule::StepId;
 use crate::bodies::Body;
 use crate::diagnostics::Failed;
-use crate::providers::calls::{Calls, PlanInput};
+use crate::providers::calls::{PlanInput, ProviderCalls};
 use crate::providers::consent::has_unknown_conflicts;
 use crate::providers::instances;
-use crate::records::Load;
+use crate::records::LoadRecords;
 use crate::run::failure::state_diagnostic;
 
 const HELP: &str = "pravo has stopped before destroying what it could not create again";
@@ -56,7 +56,7 @@ impl Applier<'_> {
         let mut diagnostics = Vec::new();
         let planned = async {
             let provider = pool.get(&slot, &mut diagnostics).await?;
-            let mut calls = Calls {
+            let mut calls = ProviderCalls {
                 provider: &provider,
                 subject: &subject,
                 diagnostics: &mut diagnostics,

@@ -16,7 +16,7 @@ use super::Applier;
 use crate::apply::schedule::{Schedule, StepId, StepState};
 use crate::bodies::Body;
 use crate::front_end::known_objects::{KnownObject, KnownObjects};
-use crate::front_end::survey::{Found, Known, Survey};
+use crate::front_end::survey::{Known, Survey, SurveyItem};
 use crate::plan::Work;
 use crate::run::failure::Failure;
 use crate::run::observer::RunEvent;
@@ -150,7 +150,7 @@ impl Applier<'_> {
         let state = request.store.view()?;
         let mut specification = request.engine.front_end.start(&purpose)?;
         let keep = |found| match found {
-            Found::Body(body) if wanted.contains(&body.address) => {
+            SurveyItem::Body(body) if wanted.contains(&body.address) => {
                 _ = bodies.insert(body.address.clone(), body)
             }
             _ => {}

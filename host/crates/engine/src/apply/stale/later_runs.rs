@@ -9,7 +9,7 @@ use pravo_model::state::{StateCommand, StateError, StateView, TransactionId, Tra
 use super::facts::{LaterRun, RunSource};
 use crate::plan::Content;
 use crate::records::ledger::Ledger;
-use crate::records::{Load, Record};
+use crate::records::{LoadRecords, Record};
 
 /// The runs that came after a plan, and the records as those runs have left them.
 pub(super) struct LaterRuns {

@@ -10,18 +10,18 @@ use pravo_model::{Address, Dependencies};
 use super::facts::Collision;
 use super::later_runs::LaterRuns;
 use super::records::RecordComparison;
-use crate::objects::{Description, Index, Side, losses};
+use crate::objects::{ObjectDescription, ObjectIndex, ObjectSide, losses};
 use crate::plan::{Basis, Content};
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
-use crate::records::{Load, Record};
+use crate::records::{LoadRecords, Record};
 
 /// Finds a record that was written after the plan, and that is in the way of one of the plan's
 /// deletions, creates or imports.
 pub(super) fn collision(
     content: &Content,
     state: &dyn StateView,
-    pool: &Pool,
+    pool: &ProviderPool,
     later: Option<&LaterRuns>,
     compared: &RecordComparison<'_>,
 ) -> Result<Option<Collision>, StateError> {
@@ -46,12 +46,12 @@ pub(super) fn collision(
     if newer.is_empty() {
         return Ok(None);
     }
-    let mut index = Index::default();
+    let mut index = ObjectIndex::default();
     for record in records {
         if let Ok(subject) = Subject::of_record(pool, record)
             && subject.is_in_service()
         {
-            Description::all_stored(&subject, record).for_each(|object| index.add(object));
+            ObjectDescription::all_stored(&subject, record).for_each(|object| index.add(object));
         }
     }
     let newer = newer.iter().map(|record| &record.address).collect();
@@ -93,19 +93,21 @@ fn new_edge(
 
 /// Finds a `newer` record whose object would disappear with one of the plan's deletions, although
 /// the plan did not say so.
-fn at_risk(content: &Content, index: &Index, newer: &HashSet<&Address>) -> Option<Collision> {
+fn at_risk(content: &Content, index: &ObjectIndex, newer: &HashSet<&Address>) -> Option<Collision> {
     let destroyed: HashSet<_> = content.basis.destroyed.iter().collect();
     let retiring = content
         .targets
         .iter()
         .filter(|target| target.action == Action::DeleteDeposed);
     let retiring: HashSet<_> = retiring.map(|target| &target.address).collect();
-    let is_deleted = |object: &Description| match object.side {
-        Side::Deposed => retiring.contains(&object.address),
+    let is_deleted = |object: &ObjectDescription| match object.side {
+        ObjectSide::Deposed => retiring.contains(&object.address),
         _ => destroyed.contains(&object.address),
     };
 
-    let objects = index.all(Side::Prior).chain(index.all(Side::Deposed));
+    let objects = index
+        .all(ObjectSide::Prior)
+        .chain(index.all(ObjectSide::Deposed));
     let deleted = objects.filter(|object| is_deleted(object));
     let (address, loss) = losses::find(index, deleted, |object| !is_deleted(object))
         .into_iter()
@@ -117,9 +119,9 @@ fn at_risk(content: &Content, index: &Index, newer: &HashSet<&Address>) -> Optio
 /// address.
 fn recorded_twice(
     content: &Content,
-    index: &Index,
+    index: &ObjectIndex,
     newer: &HashSet<&Address>,
-    pool: &Pool,
+    pool: &ProviderPool,
 ) -> Option<Collision> {
     let created = content
         .targets
@@ -133,20 +135,21 @@ fn recorded_twice(
         .filter(|record| imports.contains(&record.address));
     let imported = imported.filter_map(|record| {
         let subject = Subject::of_record(pool, record).ok()?;
-        Some(Description::stored(
+        Some(ObjectDescription::stored(
             &subject,
             record,
-            Side::Prior,
+            ObjectSide::Prior,
             record.object.as_ref()?,
         ))
     });
 
     created.chain(imported).find_map(|object| {
         let mut declared = index.same(&object).into_iter().map(|(other, _)| other);
-        let is_newer_owner =
-            |other: &&Description| other.side == Side::Prior && newer.contains(&other.address);
+        let is_newer_owner = |other: &&ObjectDescription| {
+            other.side == ObjectSide::Prior && newer.contains(&other.address)
+        };
         // Only an imported object already has an ID.
-        let owner = if object.side == Side::Prior {
+        let owner = if object.side == ObjectSide::Prior {
             declared
                 .chain(index.with_id_of(&object))
                 .find(is_newer_owner)?

@@ -14,10 +14,10 @@ use super::facts::BodyComparison;
 use crate::bodies::Body;
 use crate::engine::Engine;
 use crate::front_end::known_objects::{KnownObject, KnownObjects};
-use crate::front_end::survey::{Found, Known, Survey};
+use crate::front_end::survey::{Known, Survey, SurveyItem};
 use crate::plan::Plan;
-use crate::providers::instances::Instances;
-use crate::providers::pool::Pool;
+use crate::providers::instances::ProviderInstances;
+use crate::providers::pool::ProviderPool;
 use crate::run::failure::Failure;
 
 /// Compares the changes of the rebased plan with what its code asks for now.
@@ -25,7 +25,7 @@ pub(super) async fn evaluate(
     engine: &Engine<'_>,
     plan: &Plan,
     state: &dyn StateView,
-    pool: &Pool,
+    pool: &ProviderPool,
 ) -> Result<BodyComparison, Failure> {
     let digests = body_digests(engine, plan, state, pool).await?;
     for target in &plan.content.targets {
@@ -51,7 +51,7 @@ async fn body_digests(
     engine: &Engine<'_>,
     plan: &Plan,
     state: &dyn StateView,
-    pool: &Pool,
+    pool: &ProviderPool,
 ) -> Result<HashMap<Address, [u8; 16]>, Failure> {
     let mut purpose = plan.apply_purpose();
     purpose.is_apply = false;
@@ -59,9 +59,9 @@ async fn body_digests(
     let objects = planned_objects(plan, state, pool)?;
     let key = state.key();
 
-    let mut instances = Instances::default();
+    let mut instances = ProviderInstances::default();
     let mut digests = HashMap::new();
-    let mut add = |instances: &Instances, body: &Body| {
+    let mut add = |instances: &ProviderInstances, body: &Body| {
         let provider = instances.get(body.instance);
         let digest = provider.map(|provider| provider.body_digest(pool, &key, body));
         digests.extend(digest.map(|digest| (body.address.clone(), digest)));
@@ -69,8 +69,8 @@ async fn body_digests(
     let findings = Survey::new(state, pool, Known::Records)
         .with_objects(Some(&objects))
         .run(specification.as_mut(), |found| match found {
-            Found::Instance(instance) => instances.add(instance, None),
-            Found::Body(body) => add(&instances, &body),
+            SurveyItem::Instance(instance) => instances.add(instance, None),
+            SurveyItem::Body(body) => add(&instances, &body),
         })
         .await?;
     findings
@@ -85,7 +85,7 @@ async fn body_digests(
 fn planned_objects(
     plan: &Plan,
     state: &dyn StateView,
-    pool: &Pool,
+    pool: &ProviderPool,
 ) -> Result<KnownObjects, Failure> {
     // The records of other runs may belong to providers that this code neither has nor asks about.
     let mut objects: KnownObjects = plan

@@ -6,8 +6,8 @@ use pravo_model::schema::Relation;
 use super::RunningStep;
 use crate::diagnostics::Failed;
 use crate::objects::owner::OwnerMark;
-use crate::providers::calls::Calls;
-use crate::providers::pool::Running;
+use crate::providers::calls::ProviderCalls;
+use crate::providers::pool::RunningProvider;
 use crate::records::Object;
 
 impl RunningStep<'_> {
@@ -15,7 +15,7 @@ impl RunningStep<'_> {
     /// only if its type declares where that mark is.
     pub(super) async fn check_not_adopted(
         &mut self,
-        provider: &Running,
+        provider: &RunningProvider,
         object: &Object,
     ) -> Result<(), Failed> {
         let subject = &self.job.subject;
@@ -23,7 +23,7 @@ impl RunningStep<'_> {
             return Ok(());
         }
 
-        let mut calls = Calls {
+        let mut calls = ProviderCalls {
             provider,
             subject,
             diagnostics: &mut self.step_result.diagnostics,

@@ -8,11 +8,11 @@ use pravo_model::provider::{ApplyRequest, FailureKind, ObservedApply, ProviderFa
 
 use super::{PROGRESS_INTERVAL, RunningStep};
 use crate::compatible::assert_resource_compatible;
-use crate::diagnostics::{Failed, Phase};
-use crate::providers::calls::Calls;
-use crate::providers::pool::Running;
+use crate::diagnostics::{CallPhase, Failed};
+use crate::providers::calls::ProviderCalls;
+use crate::providers::pool::RunningProvider;
 use crate::records::Object;
-use crate::records::location::Admitted;
+use crate::records::location::AdmittedObject;
 use crate::records::{CurrentObject, Handle};
 use crate::run::observer::{Operation, RunEvent};
 use crate::shape::{conforms, known_part, write_only_set};
@@ -40,10 +40,10 @@ impl RunningStep<'_> {
     /// Checks that an object lives where the provider points. Call this before writing the intent.
     pub(super) fn admit(
         &mut self,
-        provider: &Running,
+        provider: &RunningProvider,
         handle: &Handle,
-    ) -> Result<Admitted, Failed> {
-        Calls {
+    ) -> Result<AdmittedObject, Failed> {
+        ProviderCalls {
             provider,
             subject: &self.job.subject,
             diagnostics: &mut self.step_result.diagnostics,
@@ -56,11 +56,11 @@ impl RunningStep<'_> {
     /// `admitted`.
     pub(super) async fn call(
         &mut self,
-        provider: &Running,
+        provider: &RunningProvider,
         operation: Operation,
         id: Option<String>,
         request: &ApplyRequest,
-        admitted: &Admitted,
+        admitted: &AdmittedObject,
     ) -> Result<ChangeReply, ProviderFailure> {
         self.report_started(operation, id);
         self.step_result.began = Instant::now();
@@ -127,7 +127,7 @@ impl RunningStep<'_> {
         let reported = reply
             .diagnostics
             .into_iter()
-            .map(|reported| subject.reporter.convert(Phase::Apply, reported));
+            .map(|reported| subject.reporter.convert(CallPhase::Apply, reported));
         self.step_result
             .diagnostics
             .extend(doubt.into_iter().chain(crash).chain(reported));
@@ -146,7 +146,7 @@ impl RunningStep<'_> {
     /// caller must then leave the intent open.
     pub(super) fn check_reply(
         &mut self,
-        provider: &Running,
+        provider: &RunningProvider,
         called: Result<ChangeReply, ProviderFailure>,
         planned: &Value,
     ) -> Result<(Option<CurrentObject>, bool), Failed> {
@@ -228,10 +228,10 @@ impl RunningStep<'_> {
     /// Decodes a stored object, upgraded to the provider's current schema.
     pub(super) async fn upgraded_object(
         &mut self,
-        provider: &Running,
+        provider: &RunningProvider,
         object: &Object,
     ) -> Result<Value, Failed> {
-        Calls {
+        ProviderCalls {
             provider,
             subject: &self.job.subject,
             diagnostics: &mut self.step_result.diagnostics,

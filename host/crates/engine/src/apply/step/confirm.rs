@@ -10,9 +10,9 @@ use pravo_model::state::Change;
 
 use super::RunningStep;
 use crate::diagnostics::Failed;
-use crate::providers::calls::{Calls, PlanInput, Verdict};
+use crate::providers::calls::{PlanInput, PlanVerdict, ProviderCalls};
 use crate::providers::old_sdk;
-use crate::providers::pool::Running;
+use crate::providers::pool::RunningProvider;
 use crate::records::{CurrentObject, Handle};
 use crate::records::{Head, Record};
 use crate::run::observer::Operation;
@@ -23,7 +23,7 @@ impl RunningStep<'_> {
     /// plan has confirmed it.
     pub(super) async fn record_applied(
         &mut self,
-        provider: &Running,
+        provider: &RunningProvider,
         request: &ApplyRequest,
         mut base: Record,
         result: CurrentObject,
@@ -47,7 +47,7 @@ impl RunningStep<'_> {
 
     /// Plans the recorded result once more, and adds the fingerprint if nothing is left to do.
     /// Otherwise the next plan reaches the resource, and reports whatever the provider says.
-    async fn confirm(&mut self, provider: &Running, config: &Value) -> Result<(), Failed> {
+    async fn confirm(&mut self, provider: &RunningProvider, config: &Value) -> Result<(), Failed> {
         let (Some(body), Some(produced), Some(Some(record))) = (
             &self.job.body,
             &self.step_result.produced,
@@ -69,14 +69,14 @@ impl RunningStep<'_> {
             replace: false,
             tainted: false,
         };
-        let plan = Calls {
+        let plan = ProviderCalls {
             provider,
             subject,
             diagnostics: &mut Vec::new(),
         }
         .plan(&input)
         .await;
-        let Some(plan) = plan.ok().filter(|plan| plan.verdict == Verdict::NoOp) else {
+        let Some(plan) = plan.ok().filter(|plan| plan.verdict == PlanVerdict::NoOp) else {
             return Ok(());
         };
 

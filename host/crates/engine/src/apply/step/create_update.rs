@@ -11,14 +11,14 @@ use super::call::ChangeOutcome;
 use super::{RunningStep, StepOutcome, UnrecordedObject};
 use crate::apply::results::ProducedObject;
 use crate::bodies::ignore_changes::ignore_changes;
-use crate::bodies::{Body, Role};
+use crate::bodies::{Body, BodyRole};
 use crate::diagnostics::{Failed, tolerate};
 use crate::objects::guard::NewObject;
 use crate::plan::Work;
-use crate::providers::calls::{Calls, Verdict};
+use crate::providers::calls::{PlanVerdict, ProviderCalls};
 use crate::providers::old_sdk;
-use crate::providers::pool::Running;
-use crate::records::location::Admitted;
+use crate::providers::pool::RunningProvider;
+use crate::records::location::AdmittedObject;
 use crate::records::{CurrentObject, Handle, LastRead, recorded_marks};
 use crate::records::{Deposed, Head, Object, Record};
 use crate::run::observer::Operation;
@@ -118,7 +118,7 @@ impl RunningStep<'_> {
 
     /// Returns the known part of an object that is about to be created, to be stored in its intent.
     /// Returns `None` if that part is not enough for a read to find the object.
-    fn identity(&self, planned: &Value, admitted: &Admitted) -> Option<Object> {
+    fn identity(&self, planned: &Value, admitted: &AdmittedObject) -> Option<Object> {
         if !self.job.subject.schema().findable {
             self.job.subject.identity(planned)?;
         }
@@ -156,7 +156,7 @@ impl RunningStep<'_> {
     /// In a test, refuses to write an object that belongs to somebody else.
     async fn check_ownership(
         &mut self,
-        provider: &Running,
+        provider: &RunningProvider,
         prior: &Value,
         planned: &Value,
     ) -> Result<(), Failed> {
@@ -441,7 +441,7 @@ impl RunningStep<'_> {
         let mut base = self.new_record(body);
         base.head.status = record.head.status;
         base.head.fingerprint = self.fingerprint(ignored);
-        if plan.verdict == Verdict::NoOp {
+        if plan.verdict == PlanVerdict::NoOp {
             return self.unchanged(base, object, prior).await;
         }
 
@@ -594,7 +594,7 @@ impl RunningStep<'_> {
                 if job
                     .body
                     .as_ref()
-                    .is_some_and(|body| body.role == Role::Check) =>
+                    .is_some_and(|body| body.role == BodyRole::Check) =>
             {
                 tolerate(&mut self.step_result.diagnostics);
                 Ok(StepOutcome::Unread)
@@ -617,7 +617,7 @@ impl RunningStep<'_> {
             ..self.new_record(body)
         };
         self.report_started(Operation::Read, None);
-        let value = Calls {
+        let value = ProviderCalls {
             provider: &provider,
             subject: &job.subject,
             diagnostics: &mut self.step_result.diagnostics,

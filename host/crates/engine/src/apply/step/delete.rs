@@ -10,8 +10,8 @@ use pravo_model::state::{Change, IntentAction, Status};
 use super::call::ChangeOutcome;
 use super::{RunningStep, StepOutcome};
 use crate::diagnostics::Failed;
-use crate::providers::calls::Calls;
-use crate::providers::pool::Running;
+use crate::providers::calls::ProviderCalls;
+use crate::providers::pool::RunningProvider;
 use crate::records::{CurrentObject, Handle};
 use crate::records::{Deposed, Head, Object, Record};
 use crate::run::observer::Operation;
@@ -299,8 +299,8 @@ impl RunningStep<'_> {
     }
 
     /// Whether a read confirms that an object no longer exists. A failed read confirms nothing.
-    async fn is_gone(&self, provider: &Running, value: Value, handle: Handle) -> bool {
-        let mut calls = Calls {
+    async fn is_gone(&self, provider: &RunningProvider, value: Value, handle: Handle) -> bool {
+        let mut calls = ProviderCalls {
             provider,
             subject: &self.job.subject,
             diagnostics: &mut Vec::new(),

@@ -9,7 +9,7 @@ use pravo_model::state::Change;
 use super::{StepContext, StepJob};
 use crate::apply::imports;
 use crate::diagnostics::Failed;
-use crate::providers::calls::{Calls, ImportKey};
+use crate::providers::calls::{ImportKey, ProviderCalls};
 use crate::records::CurrentObject;
 use crate::records::Record;
 use crate::run::failure::state_diagnostic;
@@ -40,7 +40,7 @@ pub(super) async fn complete(
 
     let provider = context.pool.get(&job.slot, diagnostics).await?;
     let mut reported = Vec::new();
-    let mut calls = Calls {
+    let mut calls = ProviderCalls {
         provider: &provider,
         subject: &job.subject,
         diagnostics: &mut reported,

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{RunningStep, StepOutcome};
-use crate::diagnostics::{Failed, Phase};
+use crate::diagnostics::{CallPhase, Failed};
 use crate::run::observer::InvocationEvent;
 
 impl RunningStep<'_> {
@@ -44,7 +44,7 @@ impl RunningStep<'_> {
         let outcome =
             subject
                 .reporter
-                .optional(Phase::Action, called, &mut self.step_result.diagnostics);
+                .optional(CallPhase::Action, called, &mut self.step_result.diagnostics);
         if outcome.is_err() {
             if let Some(error) = self
                 .step_result

@@ -13,9 +13,9 @@ use crate::bodies::Body;
 use crate::compatible::assert_resource_compatible;
 use crate::diagnostics::Failed;
 use crate::proposed::placeholder;
-use crate::providers::calls::{Calls, PlanInput, ResourcePlan, Verdict};
+use crate::providers::calls::{PlanInput, PlanVerdict, ProviderCalls, ResourcePlan};
 use crate::providers::consent;
-use crate::providers::pool::Running;
+use crate::providers::pool::RunningProvider;
 use crate::records::Handle;
 use crate::validity::Problem;
 
@@ -73,9 +73,9 @@ impl<'a> RunningStep<'a> {
         }
 
         let verdict = if prior.is_null() {
-            Verdict::Create
+            PlanVerdict::Create
         } else {
-            Verdict::Update
+            PlanVerdict::Update
         };
         let plan = ResourcePlan {
             verdict,
@@ -91,7 +91,7 @@ impl<'a> RunningStep<'a> {
     /// complete configuration. Fails if the new plan contradicts the one that was shown.
     pub(super) async fn replan(
         &mut self,
-        provider: &Running,
+        provider: &RunningProvider,
         prior: &Value,
         handle: &Handle,
         ignore: &IgnoreChanges,
@@ -102,7 +102,7 @@ impl<'a> RunningStep<'a> {
         }
 
         let subject = &self.job.subject;
-        let mut calls = Calls {
+        let mut calls = ProviderCalls {
             provider,
             subject,
             diagnostics: &mut self.step_result.diagnostics,
@@ -120,10 +120,10 @@ impl<'a> RunningStep<'a> {
         self.step_result.files.clone_from(&plan.files);
         self.check_consent(&plan.planned)?;
 
-        if plan.verdict == Verdict::NoOp {
+        if plan.verdict == PlanVerdict::NoOp {
             return Ok((plan, config));
         }
-        if plan.verdict == Verdict::Replace {
+        if plan.verdict == PlanVerdict::Replace {
             let paths: Vec<Problem> = plan
                 .replace_paths
                 .iter()

@@ -16,14 +16,14 @@ use pravo_model::{Address, Value};
 
 use self::search::ConfigSearch;
 use crate::bodies::Body;
-use crate::diagnostics::{Failed, Phase, locate};
+use crate::diagnostics::{CallPhase, Failed, locate};
 use crate::engine::Engine;
-use crate::front_end::provider_configs::{Configured, Configuring};
-use crate::front_end::survey::Found;
-use crate::providers::calls::{Calls, ImportKey};
+use crate::front_end::provider_configs::{ProviderSurvey, ProviderSurveyResult};
+use crate::front_end::survey::SurveyItem;
+use crate::providers::calls::{ImportKey, ProviderCalls};
 use crate::providers::instances::slot_of;
-use crate::providers::pool::Pool;
-use crate::providers::services::Services;
+use crate::providers::pool::ProviderPool;
+use crate::providers::services::RunServices;
 use crate::providers::subject::Subject;
 use crate::run::failure::Failure;
 use crate::run::observer::Silent;
@@ -98,7 +98,7 @@ impl Engine<'_> {
         readers: &[Address],
     ) -> Result<Generated, Failure> {
         self.providers.set_project(state.project_id());
-        let services = Services::new(&self.providers, &(Arc::new(Silent) as _));
+        let services = RunServices::new(&self.providers, &(Arc::new(Silent) as _));
         let generated = run(self, state, &services, is_wanted, readers).await;
         let warnings = services.ephemerals.close().await;
         generated.map(|generated| Generated {
@@ -112,25 +112,25 @@ impl Engine<'_> {
 async fn run(
     engine: &Engine<'_>,
     state: &dyn StateView,
-    services: &Services,
+    services: &RunServices,
     is_wanted: &(dyn Fn(&Body) -> bool + Sync),
     readers: &[Address],
 ) -> Result<Generated, Failure> {
-    let configuring = Configuring {
+    let configuring = ProviderSurvey {
         readers,
-        ..Configuring::new(engine.front_end, state, services)
+        ..ProviderSurvey::new(engine.front_end, state, services)
     };
     let mut specification = configuring.start()?;
     let collect = |(instances, bodies): &mut (Vec<Instance>, Vec<Body>), found| match found {
-        Found::Instance(instance) => instances.push(instance),
-        Found::Body(body) => {
+        SurveyItem::Instance(instance) => instances.push(instance),
+        SurveyItem::Body(body) => {
             let is_import = body.kind == Kind::Resource && ImportKey::of(&body.meta).is_some();
             if is_import && is_wanted(&body) {
                 bodies.push(*body);
             }
         }
     };
-    let Configured {
+    let ProviderSurveyResult {
         found: (instances, bodies),
         warnings: mut diagnostics,
         ..
@@ -183,7 +183,7 @@ async fn run(
 
 /// Imports the object of one body, and searches for a configuration that describes it.
 async fn generate(
-    pool: &Pool,
+    pool: &ProviderPool,
     instance: Option<&Instance>,
     body: &Body,
     diagnostics: &mut Vec<Diagnostic>,
@@ -211,7 +211,7 @@ async fn generate(
         .hiding(body);
     let slot = slot_of(pool, instance);
     let provider = pool.get(&slot, diagnostics).await?;
-    let object = Calls {
+    let object = ProviderCalls {
         provider: &provider,
         subject: &subject,
         diagnostics,
@@ -224,7 +224,7 @@ async fn generate(
         .await;
     let proposed = subject
         .reporter
-        .optional(Phase::Read, proposed, diagnostics)?
+        .optional(CallPhase::Read, proposed, diagnostics)?
         .flatten();
     Ok(ConfigSearch::new(&provider, &subject, &object, body)
         .run(proposed.as_ref().unwrap_or(&object.value))

@@ -11,8 +11,8 @@ use pravo_model::{Path, Value};
 use super::GeneratedConfig;
 use super::members::{self, OptionalMember};
 use crate::bodies::Body;
-use crate::providers::calls::{Calls, PlanInput};
-use crate::providers::pool::Running;
+use crate::providers::calls::{PlanInput, ProviderCalls};
+use crate::providers::pool::RunningProvider;
 use crate::providers::subject::Subject;
 use crate::records::{CurrentObject, Handle};
 use crate::shape::clear;
@@ -29,7 +29,7 @@ struct Distance {
 
 /// The search for the configuration of one imported object.
 pub(super) struct ConfigSearch<'a> {
-    provider: &'a Running,
+    provider: &'a RunningProvider,
     subject: &'a Subject,
     object: &'a CurrentObject,
     body: &'a Body,
@@ -39,7 +39,7 @@ pub(super) struct ConfigSearch<'a> {
 
 impl<'a> ConfigSearch<'a> {
     pub(super) fn new(
-        provider: &'a Running,
+        provider: &'a RunningProvider,
         subject: &'a Subject,
         object: &'a CurrentObject,
         body: &'a Body,
@@ -260,7 +260,7 @@ impl<'a> ConfigSearch<'a> {
         ignore: &IgnoreChanges,
     ) -> Result<Value, usize> {
         let mut diagnostics = Vec::new();
-        let mut calls = Calls {
+        let mut calls = ProviderCalls {
             provider: self.provider,
             subject: self.subject,
             diagnostics: &mut diagnostics,

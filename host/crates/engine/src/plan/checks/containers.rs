@@ -8,7 +8,7 @@ use pravo_model::front_end::{Language, Remedy};
 use pravo_model::{Address, Path, PathStep};
 
 use crate::diagnostics::some_of;
-use crate::objects::{Description, Side};
+use crate::objects::{ObjectDescription, ObjectSide};
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::VisitedNode;
 use crate::plan::order::contents::successor;
@@ -45,13 +45,16 @@ pub(crate) fn check(draft: &DraftPlan<'_>, language: Language) -> ContainerFindi
         };
 
         let reported = objects
-            .family_of(container, Side::Prior)
+            .family_of(container, ObjectSide::Prior)
             .take_while(|_| container.contents.is_none())
             .filter(|old| {
                 warning_path(deletion, old).is_some_and(|path| warned.contains(path.as_str()))
             });
         let mut lost = BTreeSet::new();
-        for old in objects.listed_in(container, Side::Prior).chain(reported) {
+        for old in objects
+            .listed_in(container, ObjectSide::Prior)
+            .chain(reported)
+        {
             if graph.change(&old.address).is_some_and(VisitedNode::deletes) {
                 findings.announced.extend(warning_path(deletion, old));
             } else {
@@ -61,7 +64,7 @@ pub(crate) fn check(draft: &DraftPlan<'_>, language: Language) -> ContainerFindi
 
         // An object that is created in the container survives only if the container is created
         // again.
-        for (new, change) in graph.changes(objects.listed_in(container, Side::Planned)) {
+        for (new, change) in graph.changes(objects.listed_in(container, ObjectSide::Planned)) {
             if successor.is_none() || !change.creates() {
                 lost.insert(new.address.clone());
             }
@@ -105,7 +108,7 @@ fn reports_contents(deletion: &VisitedNode, warned: &BTreeSet<&str>) -> bool {
 
 /// The path `contains[identity]` at which the provider of `container` would warn about the object
 /// `inside`. A provider cannot tell which contents are still managed, so it may warn about each.
-fn warning_path(container: &VisitedNode, inside: &Description) -> Option<String> {
+fn warning_path(container: &VisitedNode, inside: &ObjectDescription) -> Option<String> {
     let attribute = Path::attribute(container.subject.schema().contains.clone()?);
     let path = attribute.then(PathStep::Key(inside.primary_identity()?.into()));
     Some(container.subject.reporter.path(&path))

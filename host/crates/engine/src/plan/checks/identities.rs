@@ -9,8 +9,8 @@ use pravo_model::front_end::Remedy;
 use pravo_model::provider::Storage;
 use pravo_model::{Address, Path};
 
-use crate::objects::{Description, Side};
-use crate::plan::graph::dependencies::Graph;
+use crate::objects::{ObjectDescription, ObjectSide};
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{NodeOutcome, VisitedNode};
 use crate::plan::graph::possible_moves::possible_moves;
@@ -33,7 +33,7 @@ pub(crate) fn types_to_compare(draft: &DraftPlan<'_>) -> HashSet<Arc<str>> {
 pub(crate) fn check(
     draft: &DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
-    interrupted: &[Description],
+    interrupted: &[ObjectDescription],
 ) -> Vec<Diagnostic> {
     let replaced = draft.deleted().filter(|(object, old)| {
         old.import.is_some()
@@ -54,10 +54,10 @@ pub(crate) fn check(
 /// The objects of exclusive types that are new at their addresses.
 fn arriving<'d>(
     draft: &'d DraftPlan<'_>,
-) -> impl Iterator<Item = (&'d Description, &'d VisitedNode)> {
+) -> impl Iterator<Item = (&'d ObjectDescription, &'d VisitedNode)> {
     draft
         .graph
-        .changes(draft.objects.all(Side::Planned))
+        .changes(draft.objects.all(ObjectSide::Planned))
         .filter(|(object, new)| {
             new.subject.schema().exclusive && object.name.is_some() && arrives(new)
         })
@@ -72,7 +72,7 @@ fn arrives(visited: &VisitedNode) -> bool {
 /// or was the first to ask for it.
 fn duplicates(draft: &DraftPlan<'_>) -> Vec<Diagnostic> {
     let DraftPlan { graph, objects, .. } = draft;
-    let is_unchanged = |object: &&Description| {
+    let is_unchanged = |object: &&ObjectDescription| {
         graph
             .find(&object.address)
             .is_some_and(|id| matches!(graph.node(id).outcome, Some(NodeOutcome::Recorded)))
@@ -83,9 +83,9 @@ fn duplicates(draft: &DraftPlan<'_>) -> Vec<Diagnostic> {
         let same = |side| objects.with_identity_of(new, side);
         // A resource that keeps its object has a better claim than one that gets it now.
         let planned = graph
-            .changes(same(Side::Planned))
+            .changes(same(ObjectSide::Planned))
             .min_by_key(|(_, other)| arrives(other));
-        let owner = same(Side::Prior)
+        let owner = same(ObjectSide::Prior)
             .find(is_unchanged)
             .or(planned.map(|(owner, _)| owner));
         if let Some(owner) = owner
@@ -100,8 +100,8 @@ fn duplicates(draft: &DraftPlan<'_>) -> Vec<Diagnostic> {
 /// Warns about files that two resources write. Their types are not exclusive, so this is no error.
 fn shared_files(draft: &DraftPlan<'_>) -> Vec<Diagnostic> {
     let DraftPlan { graph, objects, .. } = draft;
-    let warning = |(file, _): (&Description, &VisitedNode)| {
-        let first = objects.with_identity_of(file, Side::Planned).next()?;
+    let warning = |(file, _): (&ObjectDescription, &VisitedNode)| {
+        let first = objects.with_identity_of(file, ObjectSide::Planned).next()?;
         (first.address != file.address).then(|| {
             let summary = format!("{} and {} write the same file", first.address, file.address);
             Diagnostic::warning("plan.duplicate", summary)
@@ -109,7 +109,7 @@ fn shared_files(draft: &DraftPlan<'_>) -> Vec<Diagnostic> {
         })
     };
     graph
-        .changes(objects.all(Side::Planned))
+        .changes(objects.all(ObjectSide::Planned))
         .filter(|(_, new)| {
             new.subject.storage() == Storage::LocalFile && !new.subject.schema().exclusive
         })
@@ -119,9 +119,9 @@ fn shared_files(draft: &DraftPlan<'_>) -> Vec<Diagnostic> {
 
 /// Refuses to give a resource the object `begun`, whose create was interrupted at an address that
 /// the plan leaves out. The next plan would find the object there, and give it a second record.
-fn begun_elsewhere(draft: &DraftPlan<'_>, begun: &Description) -> Vec<Diagnostic> {
-    let same = draft.objects.with_identity_of(begun, Side::Planned);
-    let refusal = |(new, _): (&Description, _)| {
+fn begun_elsewhere(draft: &DraftPlan<'_>, begun: &ObjectDescription) -> Vec<Diagnostic> {
+    let same = draft.objects.with_identity_of(begun, ObjectSide::Planned);
+    let refusal = |(new, _): (&ObjectDescription, _)| {
         let summary = format!(
             "{} is the object of an interrupted create at {}, which --target or --exclude leaves \
              out",
@@ -140,7 +140,7 @@ fn begun_elsewhere(draft: &DraftPlan<'_>, begun: &Description) -> Vec<Diagnostic
 
 /// The error for a limited plan that may delete the object of a resource that it leaves out.
 pub(crate) fn check_left_out(draft: &DraftPlan<'_>) -> Option<Diagnostic> {
-    let (old, new) = possible_moves(draft, Side::Declared)
+    let (old, new) = possible_moves(draft, ObjectSide::Declared)
         .next()
         .map(|(old, new)| (old.subject.address(), &new.address))?;
     let text = format!(
@@ -157,7 +157,7 @@ pub(crate) fn check_left_out(draft: &DraftPlan<'_>) -> Option<Diagnostic> {
 fn deleted_imports(draft: &DraftPlan<'_>) -> Vec<Diagnostic> {
     let DraftPlan { graph, objects, .. } = draft;
     let imports = graph
-        .changes(objects.all(Side::Prior))
+        .changes(objects.all(ObjectSide::Prior))
         .filter(|(_, visited)| visited.import.is_some());
 
     let mut errors = Vec::new();
@@ -165,10 +165,10 @@ fn deleted_imports(draft: &DraftPlan<'_>) -> Vec<Diagnostic> {
         let declared = objects.same(object).into_iter().map(|(other, _)| other);
         // An import names its object by the ID, so here an equal ID is a fact.
         let same = objects
-            .with_identity_of(object, Side::Prior)
+            .with_identity_of(object, ObjectSide::Prior)
             .chain(declared)
             .chain(objects.with_id_of(object))
-            .filter(|other| other.side == Side::Prior && other.address != object.address);
+            .filter(|other| other.side == ObjectSide::Prior && other.address != object.address);
         if let Some((_, deleter)) = graph.changes(same).find(|(_, old)| old.deletes()) {
             errors.push(deleted_import(importer, deleter));
         }
@@ -201,7 +201,7 @@ fn deleted_import(importer: &VisitedNode, deleter: &VisitedNode) -> Diagnostic {
 
 /// Warns about the created types for which `--adopt` has no effect. The option relies on providers
 /// to report that an object exists, and most cannot.
-pub(crate) fn unadoptable_types(graph: &Graph) -> Option<Diagnostic> {
+pub(crate) fn unadoptable_types(graph: &PlanGraph) -> Option<Diagnostic> {
     let created = graph
         .iter()
         .filter_map(|(_, node)| node.visited())
@@ -235,7 +235,7 @@ pub(crate) fn unadoptable_types(graph: &Graph) -> Option<Diagnostic> {
 
 /// Returns `warnings`, with each warning that a new object already exists turned into an error. The
 /// cases that a move or `--adopt` resolves are gone by now.
-pub(crate) fn refuse_existing(graph: &Graph, warnings: Vec<Diagnostic>) -> Vec<Diagnostic> {
+pub(crate) fn refuse_existing(graph: &PlanGraph, warnings: Vec<Diagnostic>) -> Vec<Diagnostic> {
     let created = graph
         .iter()
         .filter_map(|(_, node)| node.visited())

@@ -12,7 +12,7 @@ use super::containers;
 use super::referrers::Referrers;
 use crate::diagnostics::some_of;
 use crate::objects::losses::{self, Loss};
-use crate::objects::{Description, Side, Tie};
+use crate::objects::{LossReason, ObjectDescription, ObjectSide};
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::Node;
 use crate::plan::order::actions::{PlannedAction, deleted_objects};
@@ -23,10 +23,10 @@ const MOST_LISTED: usize = 100;
 /// The objects that are meant to stay, but are declared to go with those that the actions delete.
 pub(crate) fn find(draft: &DraftPlan<'_>, actions: &[PlannedAction]) -> BTreeMap<Address, Loss> {
     let deleted = deleted_objects(draft, actions);
-    let retiring = deleted.iter().filter(|old| old.side == Side::Deposed);
+    let retiring = deleted.iter().filter(|old| old.side == ObjectSide::Deposed);
     let retiring: HashSet<_> = retiring.map(|old| &old.address).collect();
     losses::find(&draft.objects, deleted, |object| match object.side {
-        Side::Deposed => !retiring.contains(&object.address),
+        ObjectSide::Deposed => !retiring.contains(&object.address),
         _ => draft.stays(object),
     })
 }
@@ -43,8 +43,8 @@ pub(crate) fn check(draft: &DraftPlan<'_>, language: Language) -> Vec<Diagnostic
         };
         let cause = &loss.cause;
         match loss.tie {
-            Tie::Listed => listed.entry(cause).or_default().push(address.clone()),
-            Tie::Same if is_second_record(draft, cause, address) => {
+            LossReason::Listed => listed.entry(cause).or_default().push(address.clone()),
+            LossReason::Same if is_second_record(draft, cause, address) => {
                 findings.push(shared_object_error(cause, address, language))
             }
             _ if node.visited().is_some_and(|change| change.import.is_some()) => {
@@ -65,7 +65,7 @@ pub(crate) fn check(draft: &DraftPlan<'_>, language: Language) -> Vec<Diagnostic
 /// Whether the plan only removes one of two records of an object. Two instances with one address
 /// may still log in to different accounts, which must not stop the plan.
 fn is_second_record(draft: &DraftPlan<'_>, removed: &Address, kept: &Address) -> bool {
-    let object = |address| draft.objects.get(address, Side::Prior);
+    let object = |address| draft.objects.get(address, ObjectSide::Prior);
     draft
         .graph
         .change(removed)
@@ -156,7 +156,7 @@ pub(crate) fn check_protected_referrers(
 /// Whether the plan deletes the object at `cause`, which `referrer` refers to, and the declarations
 /// of their types cannot tell whether the referrer's object survives that.
 fn may_be_lost_with(draft: &DraftPlan<'_>, referrer: &Node, cause: &Address) -> bool {
-    let object = |address| draft.objects.get(address, Side::Prior);
+    let object = |address| draft.objects.get(address, ObjectSide::Prior);
     let Some((old, change)) = object(cause).zip(draft.graph.change(cause)) else {
         return false;
     };
@@ -164,7 +164,7 @@ fn may_be_lost_with(draft: &DraftPlan<'_>, referrer: &Node, cause: &Address) -> 
     // The update points the referrer to the new object before the old one is deleted.
     let moves_on = change.action == Action::CreateThenDelete && referrer.action() == Action::Update;
     let is_declared = old.has_declarations()
-        && object(&referrer.address).is_some_and(Description::has_declarations);
+        && object(&referrer.address).is_some_and(ObjectDescription::has_declarations);
     change.deletes() && old.is_in_service && !moves_on && !is_declared
 }
 
@@ -173,7 +173,7 @@ pub(crate) fn protected(address: &Address, Loss { cause, tie }: &Loss) -> Diagno
     let summary =
         format!("deleting {cause} would also delete {address}, which has prevent_destroy");
     let help = match tie {
-        Tie::Same | Tie::SameLink => {
+        LossReason::Same | LossReason::SameLink => {
             format!("both have the same object: keep it with pravo state rm '{cause}'")
         }
         _ => format!("keep {cause}, or remove prevent_destroy to accept the loss"),

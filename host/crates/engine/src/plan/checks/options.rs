@@ -11,7 +11,7 @@ use pravo_model::{Address, Prefixes};
 
 use crate::plan::data::mode::PlanMode;
 use crate::plan::data::scope::names_nothing;
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::resource::decide::PlanRules;
 use crate::records::ledger::Ledger;
@@ -20,7 +20,7 @@ use crate::run::options::Departures;
 /// An error for each address in `--replace`, `--retry` or `pravo import` that names nothing, or
 /// something that the option cannot apply to.
 pub(crate) fn check_options(
-    graph: &Graph,
+    graph: &PlanGraph,
     PlanRules { options, mode, .. }: PlanRules<'_>,
     locator: &dyn Locator,
 ) -> Vec<Diagnostic> {
@@ -74,7 +74,7 @@ pub(crate) fn check_options(
 
 /// An error for each address in `--relocate` that matches no resource and no provider instance in
 /// use. Only the first round checks this.
-pub(crate) fn check_relocated(graph: &Graph, rules: PlanRules<'_>) -> Vec<Diagnostic> {
+pub(crate) fn check_relocated(graph: &PlanGraph, rules: PlanRules<'_>) -> Vec<Diagnostic> {
     let is_used = |name: &Address| {
         graph.iter().any(|(_, node)| {
             name.contains(&node.address)
@@ -174,7 +174,7 @@ fn names_group_or_alias<'a>(
 }
 
 /// The error for a `--replace` that names a data source or an ephemeral.
-fn cannot_be_replaced(graph: &Graph, name: &Address) -> Option<Diagnostic> {
+fn cannot_be_replaced(graph: &PlanGraph, name: &Address) -> Option<Diagnostic> {
     let what = match graph.node(graph.find(name)?).kind {
         Kind::Resource => return None,
         Kind::Data => "a data source",
@@ -188,7 +188,11 @@ fn cannot_be_replaced(graph: &Graph, name: &Address) -> Option<Diagnostic> {
 
 /// The error for a `pravo import` at `name`, unless that is a resource in the specification that
 /// has no object yet.
-fn cannot_be_imported(graph: &Graph, name: &Address, locator: &dyn Locator) -> Option<Diagnostic> {
+fn cannot_be_imported(
+    graph: &PlanGraph,
+    name: &Address,
+    locator: &dyn Locator,
+) -> Option<Diagnostic> {
     let declared = graph
         .find(name)
         .map(|id| graph.node(id))

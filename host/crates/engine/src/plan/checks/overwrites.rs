@@ -5,7 +5,7 @@ use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::schema::Relation;
 
-use crate::objects::{Description, Side, Tie};
+use crate::objects::{LossReason, ObjectDescription, ObjectSide};
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::VisitedNode;
 
@@ -19,7 +19,7 @@ pub(crate) fn check(draft: &DraftPlan<'_>) -> Vec<Diagnostic> {
 
 /// Whether a new object has to be compared with the existing ones. A provider that identifies its
 /// objects reports an existing one itself.
-pub(crate) fn may_overwrite(new: &Description, change: &VisitedNode) -> bool {
+pub(crate) fn may_overwrite(new: &ObjectDescription, change: &VisitedNode) -> bool {
     new.keys.has(Relation::Identity) && !change.subject.features().identifies_objects
 }
 
@@ -33,8 +33,8 @@ fn overwrites<'d>(draft: &'d DraftPlan<'_>) -> impl Iterator<Item = Diagnostic> 
     let created = created.filter(|(new, _)| !new.place.is_pending());
     created.filter_map(|(new, _)| {
         let same = draft.objects.same(new).into_iter();
-        let holders =
-            same.filter(|(other, tie)| *tie == Tie::Same && is_in_the_way(draft, other, new));
+        let holders = same
+            .filter(|(other, tie)| *tie == LossReason::Same && is_in_the_way(draft, other, new));
         let holders = holders.filter_map(|(other, _)| {
             let node = draft.graph.node(draft.graph.find(&other.address)?);
             Some((node.is_protected && draft.stays(other), &node.address))
@@ -47,9 +47,13 @@ fn overwrites<'d>(draft: &'d DraftPlan<'_>) -> impl Iterator<Item = Diagnostic> 
 }
 
 /// Whether `other`, which has the identity of `new`, stays in place or is created by the same plan.
-fn is_in_the_way(draft: &DraftPlan<'_>, other: &Description, new: &Description) -> bool {
+fn is_in_the_way(
+    draft: &DraftPlan<'_>,
+    other: &ObjectDescription,
+    new: &ObjectDescription,
+) -> bool {
     // Of two new objects, only the second is reported.
-    let is_created_too = other.side == Side::Planned
+    let is_created_too = other.side == ObjectSide::Planned
         && other.address < new.address
         && !other.place.is_pending()
         && draft
@@ -78,8 +82,8 @@ fn overwrite_diagnostic(new: &Address, holder: &Address, is_protected: bool) -> 
 /// Warns about the replacements that create first, although the new object has the identity of the
 /// old one.
 fn replacements_in_place<'d>(draft: &'d DraftPlan<'_>) -> impl Iterator<Item = Diagnostic> + 'd {
-    let is_in_place = |(new, change): &(&Description, &VisitedNode)| {
-        let old = draft.objects.get(&new.address, Side::Prior);
+    let is_in_place = |(new, change): &(&ObjectDescription, &VisitedNode)| {
+        let old = draft.objects.get(&new.address, ObjectSide::Prior);
         change.action == Action::CreateThenDelete
             && old.is_some_and(|old| old.keys.share_identity(&new.keys) && old.is_near(new))
     };

@@ -9,9 +9,9 @@ use pravo_model::specification::Kind;
 use pravo_model::state::StateError;
 use pravo_model::{Address, Dependencies, JunctionId};
 
-use crate::objects::{Description, ObjectName, Side};
+use crate::objects::{ObjectDescription, ObjectName, ObjectSide};
 use crate::plan::data::plan;
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{Node, NodeId};
 use crate::plan::order::actions::{PlannedAction, deleted_objects};
@@ -31,7 +31,7 @@ pub(crate) struct Referrers {
 
 impl Referrers {
     /// Converts the nodes to the addresses that a plan stores.
-    pub(crate) fn into_stored(self, graph: &Graph) -> plan::Referrers {
+    pub(crate) fn into_stored(self, graph: &PlanGraph) -> plan::Referrers {
         let addresses = |ids: Vec<NodeId>| {
             ids.into_iter()
                 .map(|id| graph.node(id).address.clone())
@@ -52,7 +52,7 @@ pub(crate) fn find(
 ) -> Result<Referrers, StateError> {
     let existing = draft
         .objects
-        .all(Side::Prior)
+        .all(ObjectSide::Prior)
         .filter(|old| old.is_in_service);
     let updated = draft
         .graph
@@ -104,7 +104,7 @@ pub(crate) fn find(
 pub(crate) type AddressesByName<'d> = HashMap<String, Vec<&'d Address>>;
 
 /// Indexes the addresses of the `deleted` objects by their IDs and names, in lower case.
-pub(crate) fn names_of<'d>(deleted: &[&'d Description]) -> AddressesByName<'d> {
+pub(crate) fn names_of<'d>(deleted: &[&'d ObjectDescription]) -> AddressesByName<'d> {
     let mut names = AddressesByName::new();
     for old in deleted {
         let name = match &old.name {
@@ -164,7 +164,7 @@ pub(crate) struct AddressSet<'g> {
 }
 
 impl<'g> AddressSet<'g> {
-    fn new(graph: &'g Graph, objects: impl Iterator<Item = &'g Description>) -> Self {
+    fn new(graph: &'g PlanGraph, objects: impl Iterator<Item = &'g ObjectDescription>) -> Self {
         Self::of_nodes(objects.filter_map(|object| Some(graph.node(graph.find(&object.address)?))))
     }
 

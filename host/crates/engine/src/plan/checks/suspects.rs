@@ -14,9 +14,9 @@ use super::referrers::AddressSet;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{Node, VisitedNode};
 use crate::plan::resource::dispatch::Dispatcher;
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
-use crate::records::Load;
+use crate::records::LoadRecords;
 use crate::secrets::marks;
 
 /// The addresses that the apply has to read after its steps: objects that providers with unknown
@@ -98,7 +98,7 @@ pub(crate) fn find(
 /// there is no such value, all of them count.
 fn referenced_instances<'d>(
     draft: &'d DraftPlan<'_>,
-    pool: &Pool,
+    pool: &ProviderPool,
     deleted: &[(&Node, &VisitedNode)],
 ) -> Result<Vec<&'d Node>, StateError> {
     let held: HashSet<&str> = deleted

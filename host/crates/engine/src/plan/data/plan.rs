@@ -25,9 +25,9 @@ use super::remaining::Remaining;
 use super::stored_value;
 use crate::front_end::as_of;
 use crate::objects::losses::Loss;
-use crate::objects::{Description, Place, Side};
+use crate::objects::{ObjectDescription, ObjectPlace, ObjectSide};
 use crate::providers::known_config::KnownConfig;
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::records::addresses::AddressChanges;
 use crate::records::fingerprint::digest;
@@ -35,7 +35,7 @@ use crate::records::foreign_changes::ForeignChanges;
 use crate::records::input_files::FileLists;
 use crate::records::renewal::RenewingTypes;
 use crate::records::settings::ProviderSettings;
-use crate::records::{Handle, Head, Load, Record};
+use crate::records::{Handle, Head, LoadRecords, Record};
 use crate::run::failure::Failure;
 
 /// A violation of a policy.
@@ -590,20 +590,20 @@ impl StepTarget {
     }
 
     /// Looks up the type of this target. `None` if its provider or type is no longer available.
-    pub(crate) fn subject(&self, pool: &Pool) -> Option<Subject> {
+    pub(crate) fn subject(&self, pool: &ProviderPool) -> Option<Subject> {
         let binding = Arc::new(self.binding.clone());
         let type_name = self.type_name.as_str().into();
         Subject::new(pool, &binding, self.kind, &type_name, &self.address).ok()
     }
 
     /// Describes the object that this target creates or updates. `None` if it plans no object.
-    pub(crate) fn describe(&self, subject: &Subject) -> Option<Description> {
-        let place = Place::new(subject.package(), &self.handle);
+    pub(crate) fn describe(&self, subject: &Subject) -> Option<ObjectDescription> {
+        let place = ObjectPlace::new(subject.package(), &self.handle);
         let instance = self.instance.clone();
         (!self.after.is_null()).then(|| {
-            Description::new(
+            ObjectDescription::new(
                 &self.address,
-                Side::Planned,
+                ObjectSide::Planned,
                 subject,
                 instance,
                 &self.after,

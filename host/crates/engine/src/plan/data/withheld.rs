@@ -18,10 +18,10 @@ use pravo_model::{Path, PathStep, Value};
 use pravo_secrets::{FRAGMENT, MIN_LENGTH, overlap};
 
 use super::plan::{Content, EncryptedObjects, Plan, Step, StepTarget, Task, Work};
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::records::Record;
-use crate::records::{CurrentObject, Load, recorded_marks};
+use crate::records::{CurrentObject, LoadRecords, recorded_marks};
 use crate::secrets::marks;
 
 impl Plan {
@@ -48,7 +48,7 @@ impl Plan {
         state: &dyn StateView,
     ) -> Result<Self, Diagnostic> {
         let mut plan = self.clone();
-        let pool = Pool::new(providers);
+        let pool = ProviderPool::new(providers);
         let ruled = |record: &Record| Subject::of_record(&pool, record).ok().filter(has_rules);
 
         // Planned secrets become unknown, so that the apply plans them again. `types` collects the

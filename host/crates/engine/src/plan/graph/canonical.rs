@@ -6,16 +6,16 @@ use std::collections::{BTreeMap, HashMap};
 use pravo_model::Address;
 use pravo_model::provider::ProviderBinding;
 
-use crate::providers::instances::Instances;
-use crate::providers::pool::Pool;
+use crate::providers::instances::ProviderInstances;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::records::location::AUTHORITY;
 
 /// What is needed to look up the type of a record, and where its instance points.
 #[derive(Clone, Copy)]
 pub(crate) struct KnownProviders<'a> {
-    pub(crate) pool: &'a Pool,
-    pub(crate) instances: &'a Instances,
+    pub(crate) pool: &'a ProviderPool,
+    pub(crate) instances: &'a ProviderInstances,
 }
 
 /// A provider package, and the address and the login of a location.

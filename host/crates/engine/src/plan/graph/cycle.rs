@@ -6,11 +6,11 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::front_end::Locator;
 
-use super::dependencies::Graph;
+use super::dependencies::PlanGraph;
 use super::node::Vertex;
 
 /// The error for a conversation in which everything waits.
-pub(crate) fn explain(graph: &Graph, locator: &dyn Locator) -> Diagnostic {
+pub(crate) fn explain(graph: &PlanGraph, locator: &dyn Locator) -> Diagnostic {
     if let Some(diagnostic) = through(graph, locator) {
         return diagnostic;
     }
@@ -31,7 +31,7 @@ pub(crate) fn explain(graph: &Graph, locator: &dyn Locator) -> Diagnostic {
 }
 
 /// The error for a cycle among the undecided nodes, if there is one.
-pub(crate) fn through(graph: &Graph, locator: &dyn Locator) -> Option<Diagnostic> {
+pub(crate) fn through(graph: &PlanGraph, locator: &dyn Locator) -> Option<Diagnostic> {
     let is_open =
         |vertex: &Vertex| !matches!(vertex, Vertex::Node(id) if graph.node(*id).outcome.is_some());
     let waits = |vertex: Vertex| -> Vec<Vertex> {

@@ -24,19 +24,19 @@ struct JunctionVertex {
 struct SharedDependencies {
     junctions: Vec<JunctionVertex>,
     numbers: HashMap<JunctionId, usize>,
-    /// A cache for [`Graph::without_ephemerals`].
+    /// A cache for [`PlanGraph::without_ephemerals`].
     without_ephemerals: HashMap<JunctionId, Dependencies>,
 }
 
 /// All nodes, found by address, and the junctions between them.
 #[derive(Default)]
-pub(crate) struct Graph {
+pub(crate) struct PlanGraph {
     nodes: Vec<Node>,
     index: HashMap<Address, NodeId>,
     shared: SharedDependencies,
 }
 
-impl Graph {
+impl PlanGraph {
     pub(crate) fn with_capacity(addresses: usize) -> Self {
         Self {
             nodes: Vec::with_capacity(addresses),

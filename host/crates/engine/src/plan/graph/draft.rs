@@ -5,24 +5,24 @@ use pravo_model::front_end::Language;
 use pravo_model::state::{IntentAction, StateError, StateView};
 
 use super::canonical::CanonicalInstances;
-use super::dependencies::Graph;
+use super::dependencies::PlanGraph;
 use super::node::{HoldReason, NodeId, NodeOutcome};
 use super::prior::PriorState;
 use super::recovery::uncertain;
 use super::report::PlanReport;
-use crate::objects::Index;
+use crate::objects::ObjectIndex;
 use crate::plan::data::plan::Content;
 use crate::records::Record;
-use crate::records::fingerprint::Match;
+use crate::records::fingerprint::FingerprintMatch;
 
 /// A plan under construction: the state that it starts from, and everything that is decided so far.
 pub(crate) struct DraftPlan<'a> {
     pub(crate) prior: PriorState<'a>,
-    pub(crate) graph: Graph,
+    pub(crate) graph: PlanGraph,
     /// So far, only what the apply writes before its first step.
     pub(crate) content: Content,
     pub(crate) report: PlanReport,
-    pub(crate) objects: Index,
+    pub(crate) objects: ObjectIndex,
     pub(crate) canonical: CanonicalInstances,
 }
 
@@ -30,11 +30,11 @@ impl<'a> DraftPlan<'a> {
     pub(crate) fn new(state: &'a dyn StateView) -> Result<Self, StateError> {
         let prior = PriorState::read(state)?;
         Ok(Self {
-            graph: Graph::with_capacity(prior.unclaimed.len()),
+            graph: PlanGraph::with_capacity(prior.unclaimed.len()),
             prior,
             content: Content::default(),
             report: PlanReport::default(),
-            objects: Index::default(),
+            objects: ObjectIndex::default(),
             canonical: CanonicalInstances::default(),
         })
     }
@@ -50,8 +50,8 @@ impl<'a> DraftPlan<'a> {
         let node = self.graph.node_mut(id);
         match (node.matched, &node.head) {
             // Nothing was read with this login, so the record keeps its own.
-            (Match::OtherLogin, Some(head)) => node.fingerprint = head.fingerprint,
-            (Match::EarlierFormat, _) => node.head_changed = true,
+            (FingerprintMatch::OtherLogin, Some(head)) => node.fingerprint = head.fingerprint,
+            (FingerprintMatch::EarlierFormat, _) => node.head_changed = true,
             _ => {}
         }
         // A move renames the stored edges to its record, although the body may now mean the

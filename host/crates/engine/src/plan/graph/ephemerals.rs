@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Dependencies};
 
-use super::dependencies::Graph;
+use super::dependencies::PlanGraph;
 
 #[derive(Default)]
 pub(crate) struct NeededEphemerals {
@@ -18,7 +18,7 @@ pub(crate) struct NeededEphemerals {
 
 impl NeededEphemerals {
     /// Adds the ephemerals among some dependencies, and those that they read.
-    pub(crate) fn add(&mut self, graph: &Graph, dependencies: &Dependencies) {
+    pub(crate) fn add(&mut self, graph: &PlanGraph, dependencies: &Dependencies) {
         let mut open = vec![dependencies];
         while let Some(next) = open.pop() {
             for node in next

@@ -3,14 +3,14 @@
 use pravo_model::Address;
 use pravo_model::specification::Kind;
 
-use super::dependencies::Graph;
+use super::dependencies::PlanGraph;
 use super::node::{HoldReason, NodeId, NodeOutcome};
 use crate::plan::data::scope::{EdgesByAddress, dependents};
 
 /// Takes `nodes`, which were already decided, out of the plan, together with everything that
 /// depends on them. A node that is already held keeps its reason, unless that is temporary and
 /// `why` is not.
-pub(crate) fn hold(graph: &mut Graph, nodes: &[NodeId], why: HoldReason) {
+pub(crate) fn hold(graph: &mut PlanGraph, nodes: &[NodeId], why: HoldReason) {
     if nodes.is_empty() {
         return;
     }

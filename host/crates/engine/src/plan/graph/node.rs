@@ -11,10 +11,10 @@ use pravo_model::specification::{Kind, QuestionId, Trigger};
 use pravo_model::state::Fingerprint;
 use pravo_model::{Address, Dependencies, Location, Path, Value};
 
-use crate::bodies::{Body, Role};
+use crate::bodies::{Body, BodyRole};
 use crate::providers::known_config::KnownConfig;
 use crate::providers::subject::Subject;
-use crate::records::fingerprint::Match;
+use crate::records::fingerprint::FingerprintMatch;
 use crate::records::{Handle, Head, LastRead, Record};
 
 /// The index of a node.
@@ -27,7 +27,7 @@ pub(crate) struct Node {
     pub(crate) kind: Kind,
     /// Whether the specification has a body at this address.
     pub(crate) is_declared: bool,
-    pub(crate) role: Role,
+    pub(crate) role: BodyRole,
     pub(crate) storage: Storage,
     /// Whether its body has `prevent_destroy`.
     pub(crate) is_protected: bool,
@@ -77,7 +77,7 @@ pub(crate) struct Node {
     pub(crate) edges: Dependencies,
     pub(crate) fingerprint: Option<Fingerprint>,
     /// How the fingerprint of its record compares.
-    pub(crate) matched: Match,
+    pub(crate) matched: FingerprintMatch,
     pub(crate) reading: ReadStatus,
     /// Whether its refresh age and `-refresh` allow a read at all.
     pub(crate) may_read: bool,
@@ -259,7 +259,7 @@ impl Node {
             address,
             kind,
             is_declared: false,
-            role: Role::Ordinary,
+            role: BodyRole::Ordinary,
             storage: Storage::Service,
             is_protected: false,
             span: None,
@@ -283,7 +283,7 @@ impl Node {
             blocks: Dependencies::default(),
             edges: Dependencies::default(),
             fingerprint: None,
-            matched: Match::Unknown,
+            matched: FingerprintMatch::Unknown,
             reading: ReadStatus::Other,
             may_read: false,
             found_at: None,

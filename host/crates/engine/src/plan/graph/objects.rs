@@ -6,16 +6,16 @@ use pravo_model::specification::Kind;
 use pravo_model::state::StateError;
 
 use super::canonical::KnownProviders;
-use super::dependencies::Graph;
+use super::dependencies::PlanGraph;
 use super::draft::DraftPlan;
 use super::node::{Node, RecordWrite, VisitedNode};
 use super::recovery::{RecoveredRecord, recover};
 use crate::bodies::Body;
-use crate::objects::{Description, Place, Side};
+use crate::objects::{ObjectDescription, ObjectPlace, ObjectSide};
 use crate::providers::subject::Subject;
-use crate::records::{Handle, Load, Record};
+use crate::records::{Handle, LoadRecords, Record};
 
-impl Graph {
+impl PlanGraph {
     /// What the plan does at an address. `None` if it was not visited, or is held back.
     pub(crate) fn change(&self, address: &Address) -> Option<&VisitedNode> {
         self.node(self.find(address)?).visited()
@@ -24,8 +24,8 @@ impl Graph {
     /// Each of these objects with what the plan does at its address, if that was visited.
     pub(crate) fn changes<'g>(
         &'g self,
-        objects: impl Iterator<Item = &'g Description>,
-    ) -> impl Iterator<Item = (&'g Description, &'g VisitedNode)> {
+        objects: impl Iterator<Item = &'g ObjectDescription>,
+    ) -> impl Iterator<Item = (&'g ObjectDescription, &'g VisitedNode)> {
         objects.filter_map(|object| Some((object, self.change(&object.address)?)))
     }
 }
@@ -41,13 +41,13 @@ impl DraftPlan<'_> {
         body: &Body,
     ) {
         if subject.features().identifies_objects {
-            self.objects.add(Description::new(
+            self.objects.add(ObjectDescription::new(
                 address,
-                Side::Declared,
+                ObjectSide::Declared,
                 subject,
                 instance.clone(),
                 &body.config,
-                Place::new(subject.package(), Handle::NONE),
+                ObjectPlace::new(subject.package(), Handle::NONE),
             ));
         }
     }
@@ -76,12 +76,16 @@ impl DraftPlan<'_> {
             } else {
                 None
             };
-            let recorded = record.as_ref().map(Place::of).filter(Place::is_located);
-            let planned =
-                Some(Place::new(subject.package(), &visited.handle)).filter(Place::is_located);
-            let describe = |side, value, place: Option<Place>| {
-                let place = place.unwrap_or_else(|| Place::new(subject.package(), Handle::NONE));
-                Description::new(&node.address, side, subject, instance.clone(), value, place)
+            let recorded = record
+                .as_ref()
+                .map(ObjectPlace::of)
+                .filter(ObjectPlace::is_located);
+            let planned = Some(ObjectPlace::new(subject.package(), &visited.handle))
+                .filter(ObjectPlace::is_located);
+            let describe = |side, value, place: Option<ObjectPlace>| {
+                let place =
+                    place.unwrap_or_else(|| ObjectPlace::new(subject.package(), Handle::NONE));
+                ObjectDescription::new(&node.address, side, subject, instance.clone(), value, place)
             };
 
             if !visited.before.is_null() {
@@ -91,10 +95,10 @@ impl DraftPlan<'_> {
                     && let Ok(old_subject) = Subject::of_record(providers.pool, record)
                     && let Some(object) = &record.object
                 {
-                    Description::stored(&old_subject, record, Side::Prior, object)
+                    ObjectDescription::stored(&old_subject, record, ObjectSide::Prior, object)
                 } else {
                     describe(
-                        Side::Prior,
+                        ObjectSide::Prior,
                         &visited.before,
                         recorded.clone().or(planned.clone()),
                     )
@@ -103,7 +107,7 @@ impl DraftPlan<'_> {
             }
             if !visited.after.is_null() {
                 self.objects.add(describe(
-                    Side::Planned,
+                    ObjectSide::Planned,
                     &visited.after,
                     planned.or(recorded),
                 ));
@@ -122,8 +126,8 @@ impl DraftPlan<'_> {
                 && let Some(record) = self.refreshed_record(node)?
                 && let Ok(subject) = Subject::of_record(providers.pool, &record)
             {
-                let objects = Description::all_stored(&subject, &record);
-                for object in objects.filter(|object| object.side == Side::Deposed) {
+                let objects = ObjectDescription::all_stored(&subject, &record);
+                for object in objects.filter(|object| object.side == ObjectSide::Deposed) {
                     self.objects.add(object);
                 }
             }
@@ -143,7 +147,7 @@ impl DraftPlan<'_> {
             let node = self.graph.node(id);
             let is_missing = node.kind == Kind::Resource
                 && node.visited().is_none()
-                && self.objects.get(&node.address, Side::Prior).is_none();
+                && self.objects.get(&node.address, ObjectSide::Prior).is_none();
             if is_missing
                 && let Some(record) = self.refreshed_record(node)?
                 && record.object.is_some()
@@ -162,7 +166,7 @@ impl DraftPlan<'_> {
         &mut self,
         providers: KnownProviders<'_>,
         is_wanted: impl Fn(&Address) -> bool,
-    ) -> Vec<Description> {
+    ) -> Vec<ObjectDescription> {
         let mut found = Vec::new();
         if self.prior.intents.is_empty() {
             return found;
@@ -208,41 +212,43 @@ impl DraftPlan<'_> {
         providers: KnownProviders<'_>,
         subject: &Subject,
         record: &Record,
-    ) -> Description {
+    ) -> ObjectDescription {
         let instance = self.prior.passed.resolve(&record.instance);
         let instance = self.canonical.of(providers, subject, instance);
-        Description::new(
+        ObjectDescription::new(
             &record.address,
-            Side::Prior,
+            ObjectSide::Prior,
             subject,
             instance,
             &subject.restore_current(Some(record)),
-            Place::of(record),
+            ObjectPlace::of(record),
         )
     }
 
     /// Whether `object` exists and the plan does not delete it. An update may point a resource
     /// somewhere else, so in that case only the planned object stays.
-    pub(crate) fn stays(&self, object: &Description) -> bool {
+    pub(crate) fn stays(&self, object: &ObjectDescription) -> bool {
         match (object.side, self.graph.change(&object.address)) {
-            (Side::Prior, Some(change)) => !change.deletes() && change.action != Action::Update,
-            (Side::Prior, None) => true,
-            (Side::Planned, Some(change)) => change.action == Action::Update,
+            (ObjectSide::Prior, Some(change)) => {
+                !change.deletes() && change.action != Action::Update
+            }
+            (ObjectSide::Prior, None) => true,
+            (ObjectSide::Planned, Some(change)) => change.action == Action::Update,
             _ => false,
         }
     }
 
     /// The objects that the plan deletes, including through a replacement.
-    pub(crate) fn deleted(&self) -> impl Iterator<Item = (&Description, &VisitedNode)> {
+    pub(crate) fn deleted(&self) -> impl Iterator<Item = (&ObjectDescription, &VisitedNode)> {
         self.graph
-            .changes(self.objects.all(Side::Prior))
+            .changes(self.objects.all(ObjectSide::Prior))
             .filter(|(_, old)| old.deletes())
     }
 
     /// The objects that the plan creates, including through a replacement.
-    pub(crate) fn created(&self) -> impl Iterator<Item = (&Description, &VisitedNode)> {
+    pub(crate) fn created(&self) -> impl Iterator<Item = (&ObjectDescription, &VisitedNode)> {
         self.graph
-            .changes(self.objects.all(Side::Planned))
+            .changes(self.objects.all(ObjectSide::Planned))
             .filter(|(_, new)| new.creates())
     }
 }

@@ -7,19 +7,19 @@
 
 use super::draft::DraftPlan;
 use super::node::{Node, VisitedNode};
-use crate::objects::{Description, Side, names};
-use crate::records::Load;
+use crate::objects::{ObjectDescription, ObjectSide, names};
+use crate::records::LoadRecords;
 
 /// The objects that the plan deletes, each with a resource whose object on `side` may be the same.
 pub(crate) fn possible_moves<'d>(
     draft: &'d DraftPlan<'_>,
-    side: Side,
+    side: ObjectSide,
 ) -> impl Iterator<Item = (&'d VisitedNode, &'d Node)> {
     let deleted = draft.deleted().filter(|(_, old)| !old.keeps_identity());
     deleted.flat_map(move |(object, old)| {
         // A resource whose own record has that name is for another object, such as one in a
         // different namespace, unless it is being pointed from there to this object.
-        let has_namesake = move |node: &Node, new: &Description| {
+        let has_namesake = move |node: &Node, new: &ObjectDescription| {
             let record = draft.prior.view.load(node.stored_address()).ok().flatten();
             let recorded = old.subject.restore_current(record.as_ref());
             let is_redirected = new.qualifiers.iter().any(|(path, wanted)| {

@@ -11,7 +11,7 @@ use pravo_model::{Address, Location};
 use super::node::NodeId;
 use crate::diagnostics::some_of;
 use crate::objects::losses::Loss;
-use crate::records::location::Mismatch;
+use crate::records::location::LocationMismatch;
 use crate::records::renewal::RenewingTypes;
 use crate::run::failure::Failure;
 
@@ -27,7 +27,7 @@ pub(crate) struct PlanReport {
     /// Errors that hold back single addresses.
     pub(crate) blocked: Vec<Diagnostic>,
     /// Records that belong to a different location than the one that their provider points to.
-    pub(crate) displaced: Vec<(NodeId, Mismatch)>,
+    pub(crate) displaced: Vec<(NodeId, LocationMismatch)>,
     /// Records that have followed their provider to another default, such as a region.
     pub(crate) followed: Vec<NodeId>,
     /// The visited records of a synced state that have no location.

@@ -9,12 +9,12 @@ use pravo_model::dependencies::Parts;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Dependencies, JunctionId};
 
-use super::dependencies::Graph;
+use super::dependencies::PlanGraph;
 use crate::plan::data::scope::EdgesByAddress;
 
 /// Resolves the dependencies in records: follows moves, and looks through data sources.
 pub(crate) struct StoredEdges<'a> {
-    graph: &'a Graph,
+    graph: &'a PlanGraph,
     moves: &'a HashMap<Address, Address>,
     corrected: Option<&'a EdgesByAddress>,
     addresses: HashMap<Address, Dependencies>,
@@ -22,7 +22,7 @@ pub(crate) struct StoredEdges<'a> {
 }
 
 impl<'a> StoredEdges<'a> {
-    pub(crate) fn new(graph: &'a Graph, moves: &'a HashMap<Address, Address>) -> Self {
+    pub(crate) fn new(graph: &'a PlanGraph, moves: &'a HashMap<Address, Address>) -> Self {
         Self {
             graph,
             moves,

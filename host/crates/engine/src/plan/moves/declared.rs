@@ -15,7 +15,7 @@ use crate::bodies::Body;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{Node, NodeId};
 use crate::plan::graph::prior::PriorState;
-use crate::records::Load;
+use crate::records::LoadRecords;
 use crate::records::fingerprint::Fingerprints;
 
 /// What the `$from` fields of a specification have done so far.

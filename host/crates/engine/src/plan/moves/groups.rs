@@ -7,7 +7,7 @@ use pravo_model::plan::Action;
 use pravo_model::provider::Storage;
 use pravo_model::{Address, Prefixes, Segment};
 
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::node::{Node, VisitedNode};
 
 /// The old addresses of groups, by their new ones.
@@ -17,7 +17,7 @@ impl RenamedGroups {
     /// Finds the renamed groups, given `moves` from old to new addresses. A group is renamed if it
     /// is gone, its successor is new, and all moves out of the one and into the other lead between
     /// the two.
-    pub(crate) fn new(graph: &Graph, moves: &[(&Address, &Address)]) -> Self {
+    pub(crate) fn new(graph: &PlanGraph, moves: &[(&Address, &Address)]) -> Self {
         let pairs: BTreeSet<_> = moves
             .iter()
             .flat_map(|(old, new)| enclosing_groups(old, new))

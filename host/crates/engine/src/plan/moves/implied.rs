@@ -16,9 +16,9 @@ use pravo_model::{Address, Value};
 use super::generated::{GeneratedValues, RecordMove};
 use super::undone;
 use crate::diagnostics::some_of;
-use crate::objects::{Description, ObjectName, Side, names};
+use crate::objects::{ObjectDescription, ObjectName, ObjectSide, names};
 use crate::plan::graph::canonical::KnownProviders;
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{Node, NodeId, NodeOutcome, VisitedNode};
 use crate::plan::graph::recovery::{RecoveredRecord, recover};
@@ -119,7 +119,7 @@ impl ImpliedMoves {
             let read = node.visited().and_then(|old| subject.identity(&old.before));
             let mut object = draft.describe_record(providers, &subject, &record);
             object.name = read.map(ObjectName::Identity).or(object.name);
-            let same = draft.objects.with_identity_of(&object, Side::Planned);
+            let same = draft.objects.with_identity_of(&object, ObjectSide::Planned);
             let takers = same
                 .filter_map(|new| draft.graph.find(&new.address))
                 .filter(|new| arriving.remove(new));
@@ -142,7 +142,7 @@ impl ImpliedMoves {
 ///
 /// A resource may receive a record while its own is not wanted anywhere. That one takes the address
 /// which the chain of moves has vacated, and is deleted or replaced there.
-fn with_displaced_records(graph: &Graph, sources: &HashMap<NodeId, NodeId>) -> Vec<RecordMove> {
+fn with_displaced_records(graph: &PlanGraph, sources: &HashMap<NodeId, NodeId>) -> Vec<RecordMove> {
     let givers: HashSet<NodeId> = sources.values().copied().collect();
     let mut moves = Vec::new();
     for (id, node) in graph.iter() {
@@ -176,7 +176,7 @@ fn across_defaults(
     providers: KnownProviders<'_>,
     arriving: &HashSet<NodeId>,
 ) -> Result<HashMap<NodeId, NodeId>, Diagnostic> {
-    let key = |object: &Description, visited: &VisitedNode, value: &Value| {
+    let key = |object: &ObjectDescription, visited: &VisitedNode, value: &Value| {
         let name = object.configured.clone();
         let name = name.filter(|name| !name.is_empty() && !object.is_partly_named())?;
         let mut qualifiers = names::qualifiers(visited.subject.features(), value);
@@ -199,7 +199,7 @@ fn across_defaults(
     };
 
     let mut leaving = HashMap::<_, Vec<Address>>::new();
-    for (object, old) in draft.graph.changes(draft.objects.all(Side::Prior)) {
+    for (object, old) in draft.graph.changes(draft.objects.all(ObjectSide::Prior)) {
         if gives_up_object(old)
             && let Some(key) = key(object, old, &old.before)
         {

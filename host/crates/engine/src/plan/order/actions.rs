@@ -6,9 +6,9 @@ use pravo_model::Value;
 use pravo_model::plan::{Action, Reason};
 
 use super::untargeted::is_only_needed;
-use crate::objects::{Description, Side};
+use crate::objects::{ObjectDescription, ObjectSide};
 use crate::plan::data::plan::StepTarget;
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{NodeId, RecordWrite};
 use crate::plan::resource::block_rules::TouchedAddress;
@@ -26,7 +26,7 @@ pub(crate) struct PlannedAction {
 impl PlannedAction {
     /// What this action does at its address, for the rules of blocks. `None` if it is neither a
     /// visited change nor the deletion of a deposed object.
-    pub(crate) fn touched<'g>(&'g self, graph: &'g Graph) -> Option<TouchedAddress<'g>> {
+    pub(crate) fn touched<'g>(&'g self, graph: &'g PlanGraph) -> Option<TouchedAddress<'g>> {
         let node = graph.node(self.node);
         let (creates, destroys) = if self.deposed.is_some() {
             (false, true)
@@ -131,12 +131,12 @@ pub(crate) fn planned_actions(
 pub(crate) fn deleted_objects<'d>(
     draft: &'d DraftPlan<'_>,
     actions: &[PlannedAction],
-) -> Vec<&'d Description> {
+) -> Vec<&'d ObjectDescription> {
     let retiring = actions.iter().filter(|action| action.deposed.is_some());
     let retiring: HashSet<_> = retiring.map(|action| &action.target.address).collect();
     let deposed = draft
         .objects
-        .all(Side::Deposed)
+        .all(ObjectSide::Deposed)
         .filter(|old| retiring.contains(&old.address));
     let deleted = draft.deleted().map(|(old, _)| old).chain(deposed);
     deleted.filter(|old| old.is_in_service).collect()

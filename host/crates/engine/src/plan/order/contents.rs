@@ -3,18 +3,18 @@
 
 use pravo_model::Address;
 
-use crate::objects::{Description, Side};
+use crate::objects::{ObjectDescription, ObjectSide};
 use crate::plan::graph::draft::DraftPlan;
 
 /// The resource that creates a deleted container again.
 pub(crate) fn successor<'d>(
     draft: &'d DraftPlan<'_>,
-    container: &Description,
+    container: &ObjectDescription,
 ) -> Option<&'d Address> {
     let pattern = container.contents.as_ref()?;
     let same = draft
         .objects
-        .referenced_as(&container.family, pattern, Side::Planned);
+        .referenced_as(&container.family, pattern, ObjectSide::Planned);
     draft
         .graph
         .changes(same)
@@ -31,7 +31,7 @@ pub(crate) fn order(draft: &mut DraftPlan<'_>) {
         };
         let contents = draft
             .graph
-            .changes(draft.objects.listed_in(container, Side::Planned));
+            .changes(draft.objects.listed_in(container, ObjectSide::Planned));
         let created = contents.filter(|(_, change)| change.creates());
         edges.extend(
             created

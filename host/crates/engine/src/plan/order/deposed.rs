@@ -12,7 +12,7 @@ use pravo_model::specification::Kind;
 use super::actions::PlannedAction;
 use super::holds::stored_dependencies;
 use crate::plan::data::scope::{EdgesByAddress, with_dependencies};
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::node::{Node, NodeId};
 
 pub(crate) type FormerDependencies = HashMap<NodeId, Vec<Address>>;
@@ -20,7 +20,7 @@ pub(crate) type FormerDependencies = HashMap<NodeId, Vec<Address>>;
 /// For each node that has a deposed object or is about to, the resources that its record depends on
 /// and its body does not. An edge that would close a cycle is left out, because nothing on that
 /// cycle could be deleted.
-pub(crate) fn former_dependencies(graph: &Graph) -> FormerDependencies {
+pub(crate) fn former_dependencies(graph: &PlanGraph) -> FormerDependencies {
     let concerned: Vec<_> = graph
         .iter()
         .filter(|(_, node)| has_old_object(node))
@@ -72,7 +72,7 @@ fn has_old_object(node: &Node) -> bool {
 /// Tells the steps which edges to keep, and to drop with the last deposed object. While the current
 /// object has a change of its own, it may still need them, so an earlier deposed one drops none.
 pub(crate) fn add_to_targets(
-    graph: &Graph,
+    graph: &PlanGraph,
     former: &FormerDependencies,
     actions: &mut [PlannedAction],
 ) {

@@ -11,7 +11,7 @@ use pravo_model::{Address, Segment};
 
 use super::renames::{ApparentRename, known};
 use crate::diagnostics::some_of;
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::node::VisitedNode;
 use crate::plan::moves::groups::{RenamedGroups, generates};
 
@@ -23,7 +23,7 @@ const MOST_COMPARED: usize = 64;
 /// The warning about deleted generated values that look like new ones under another name, with the
 /// moves that would keep them. `None` if there are no such pairs.
 pub(crate) fn warning(
-    graph: &Graph,
+    graph: &PlanGraph,
     renames: &[ApparentRename],
     language: Language,
 ) -> Option<Diagnostic> {
@@ -88,7 +88,7 @@ pub(crate) fn warning(
 /// address. The old value comes from a group that seems to be renamed, or else has equal attributes
 /// and the longest ending of its address in common.
 fn pair_with_deleted<'g>(
-    graph: &'g Graph,
+    graph: &'g PlanGraph,
     deleted: &[&'g VisitedNode],
     groups: &RenamedGroups,
 ) -> BTreeMap<&'g Address, &'g Address> {

@@ -10,8 +10,8 @@ use pravo_model::state::Status;
 use pravo_model::{Address, Dependencies};
 
 use crate::diagnostics::some_of;
-use crate::objects::Side;
-use crate::plan::graph::dependencies::Graph;
+use crate::objects::ObjectSide;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::hold::hold;
 use crate::plan::graph::node::{HoldReason, Node, NodeId, VisitedNode};
@@ -30,7 +30,7 @@ pub(crate) fn hold_possible_moves(draft: &mut DraftPlan<'_>, lacking: &HashSet<N
                 .find(&new.address)
                 .is_some_and(|id| !lacking.contains(&id))
     };
-    let pairs = possible_moves(draft, Side::Planned)
+    let pairs = possible_moves(draft, ObjectSide::Planned)
         .filter(|(_, new)| is_created(new))
         .map(|(old, new)| [old.subject.address(), &new.address])
         .filter(|[old, new]| old != new);
@@ -58,7 +58,7 @@ pub(crate) fn hold_possible_moves(draft: &mut DraftPlan<'_>, lacking: &HashSet<N
 }
 
 /// Holds back the deletion and the replacement of whatever an object that is held back still uses.
-pub(crate) fn hold_back_deletions(graph: &mut Graph, dispatcher: &Dispatcher<'_>) {
+pub(crate) fn hold_back_deletions(graph: &mut PlanGraph, dispatcher: &Dispatcher<'_>) {
     if graph.iter().all(|(_, node)| node.hold().is_none()) {
         return;
     }
@@ -99,7 +99,7 @@ pub(crate) fn hold_back_deletions(graph: &mut Graph, dispatcher: &Dispatcher<'_>
 }
 
 /// What each record depends on, by the addresses that the plan gives them.
-pub(crate) fn stored_dependencies(graph: &Graph) -> HashMap<Address, Dependencies> {
+pub(crate) fn stored_dependencies(graph: &PlanGraph) -> HashMap<Address, Dependencies> {
     let nodes = || graph.iter().map(|(_, node)| node);
     let moves = nodes()
         .filter_map(|node| Some((node.previous.clone()?, node.address.clone())))
@@ -114,7 +114,7 @@ pub(crate) fn stored_dependencies(graph: &Graph) -> HashMap<Address, Dependencie
 }
 
 /// What has to be applied before the pending provider instances can be configured.
-fn awaited_by_pending_providers(graph: &Graph, dispatcher: &Dispatcher<'_>) -> HashSet<NodeId> {
+fn awaited_by_pending_providers(graph: &PlanGraph, dispatcher: &Dispatcher<'_>) -> HashSet<NodeId> {
     let pending = dispatcher
         .pending
         .iter()

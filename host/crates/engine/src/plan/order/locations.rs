@@ -22,11 +22,11 @@ use crate::plan::graph::node::{
     HoldReason, Node, NodeId, NodeOutcome, ReadStatus, RecordWrite, VisitedNode,
 };
 use crate::plan::resource::dispatch::Dispatcher;
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::records::imported::{ImportedLocations, is_synced};
-use crate::records::location::{self, DISPLACED, Mismatch, Site};
-use crate::records::{LastRead, Load, Record};
+use crate::records::location::{self, DISPLACED, LocationMismatch, ProviderSite};
+use crate::records::{LastRead, LoadRecords, Record};
 use crate::run::failure::Failure;
 
 /// Holds back what must not happen in the wrong location, and warns. Returns the provider instances
@@ -48,7 +48,7 @@ pub(crate) fn hold_displaced(
         return Ok(Vec::new());
     }
 
-    let mut by_instance = BTreeMap::<Address, (Vec<Address>, Mismatch)>::new();
+    let mut by_instance = BTreeMap::<Address, (Vec<Address>, LocationMismatch)>::new();
     for (node, mismatch) in displaced
         .iter()
         .map(|(id, mismatch)| (draft.graph.node(*id), mismatch))
@@ -87,8 +87,8 @@ pub(crate) fn hold_displaced(
         addresses.sort();
         addresses.dedup();
         match &*mismatch {
-            Mismatch::Different(lines) => {
-                let is_guess = *mismatch == Mismatch::not_found();
+            LocationMismatch::Different(lines) => {
+                let is_guess = *mismatch == LocationMismatch::not_found();
                 let offers_also_at = addresses
                     .first()
                     .and_then(|address| may_be_same_server(draft, dispatcher, address))
@@ -106,7 +106,7 @@ pub(crate) fn hold_displaced(
                 };
                 draft.report.warnings.push(warning.with_help(help));
             }
-            Mismatch::UnknownAccount(reason) => {
+            LocationMismatch::UnknownAccount(reason) => {
                 draft.report.blocked.push(
                     location::unknown_account(instance.as_str(), reason.clone())
                         .with_path(instance.to_string()),
@@ -257,7 +257,7 @@ pub(crate) fn note_other_accounts(
             recorded => recorded,
         };
         if let Some(recorded) = recorded.filter(|recorded| recorded != current) {
-            let mismatch = Mismatch::of_accounts(&recorded, current);
+            let mismatch = LocationMismatch::of_accounts(&recorded, current);
             has_found_new |= dispatcher.reads.add_other_account(instance, mismatch);
         }
     }
@@ -283,11 +283,11 @@ fn recorded_accounts(draft: &DraftPlan<'_>) -> Result<BTreeMap<Address, String>,
 /// Checks that the record of a node that the plan has not visited is at `site`. As in a visit, the
 /// record may follow its provider to another default, such as a region.
 fn check_unvisited_record(
-    pool: &Pool,
-    site: &Site,
+    pool: &ProviderPool,
+    site: &ProviderSite,
     node: &Node,
     mut record: Record,
-) -> Result<(), Mismatch> {
+) -> Result<(), LocationMismatch> {
     let check = |record: &Record| record.locations().try_for_each(|one| site.check(one));
     if check(&record).is_err()
         && let Some(current) = site.location()
@@ -499,7 +499,7 @@ fn doubt_missing_objects(
     draft
         .report
         .displaced
-        .extend(doubted.map(|(id, _)| (id, Mismatch::not_found())));
+        .extend(doubted.map(|(id, _)| (id, LocationMismatch::not_found())));
 }
 
 /// Whether a read has found no object, or one without a required value. Some types are "found" in

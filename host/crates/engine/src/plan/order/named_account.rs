@@ -7,9 +7,9 @@ use pravo_model::specification::Kind;
 
 use crate::hints::origin;
 use crate::plan::graph::draft::DraftPlan;
-use crate::providers::pool::{Pool, Running};
+use crate::providers::pool::{ProviderPool, RunningProvider};
 use crate::providers::subject::Subject;
-use crate::records::Load;
+use crate::records::LoadRecords;
 use crate::run::failure::Failure;
 
 /// The account that the records of `instance` name most often, provided that they name the account
@@ -17,9 +17,9 @@ use crate::run::failure::Failure;
 /// those of shared objects.
 pub(crate) fn other_account(
     draft: &DraftPlan<'_>,
-    pool: &Pool,
+    pool: &ProviderPool,
     instance: &Address,
-    provider: &Running,
+    provider: &RunningProvider,
 ) -> Result<Option<String>, Failure> {
     let current = provider.site.account().unwrap_or_default();
     let Some(current) = current.filter(|account| origin::is_account(account)) else {

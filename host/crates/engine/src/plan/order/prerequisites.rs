@@ -8,8 +8,8 @@ use pravo_model::plan::Action;
 use pravo_model::{Address, Path};
 
 use crate::diagnostics::some_of;
-use crate::objects::{Index, Side};
-use crate::plan::graph::dependencies::Graph;
+use crate::objects::{ObjectIndex, ObjectSide};
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{NodeId, VisitedNode};
 use crate::providers::consent;
@@ -105,23 +105,23 @@ pub(crate) fn successors(draft: &DraftPlan<'_>) -> BTreeSet<(Address, Address)> 
 
 /// The objects that name a prerequisite, by the path of the attribute in which they do so.
 fn waiting<'g>(
-    graph: &'g Graph,
-    objects: &'g Index,
+    graph: &'g PlanGraph,
+    objects: &'g ObjectIndex,
 ) -> HashMap<String, ObjectWithPrerequisite<'g>> {
     let is_changing = |(_, visited): &(_, &VisitedNode)| visited.action != Action::NoOp;
     let changing = graph
-        .changes(objects.all(Side::Planned))
+        .changes(objects.all(ObjectSide::Planned))
         .filter(is_changing);
     let entries = changing.filter_map(|(object, visited)| {
         let attribute = visited.subject.schema().prerequisite.as_ref()?;
         let prerequisite = visited.after.attribute(attribute).as_str()?;
         let provider = graph
-            .changes(objects.referenced_as(&object.family, prerequisite, Side::Planned))
+            .changes(objects.referenced_as(&object.family, prerequisite, ObjectSide::Planned))
             .find(is_changing)
             .map(|(provider, _)| provider.address.clone());
         // Deleting a container never helps its contents.
         let predecessor = graph
-            .changes(objects.referenced_as(&object.family, prerequisite, Side::Prior))
+            .changes(objects.referenced_as(&object.family, prerequisite, ObjectSide::Prior))
             .find(|(old, change)| provider.is_none() && old.contents.is_none() && change.deletes())
             .map(|(old, _)| old.address.clone());
         let path = visited

@@ -11,8 +11,8 @@ use pravo_model::plan::Action;
 use pravo_model::{Address, Name, Value};
 
 use crate::hints::names;
-use crate::objects::{Description, ObjectName, Side};
-use crate::plan::graph::dependencies::Graph;
+use crate::objects::{ObjectDescription, ObjectName, ObjectSide};
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::VisitedNode;
 use crate::plan::moves::groups::enclosing_groups;
@@ -50,7 +50,7 @@ pub(crate) fn namesakes(draft: &DraftPlan<'_>) -> Vec<(Address, Address)> {
     let mut pairs = Vec::new();
     // The identity of a schema has already settled the question.
     let unsettled =
-        |(new, _): &(&Description, _)| !matches!(new.name, Some(ObjectName::Identity(_)));
+        |(new, _): &(&ObjectDescription, _)| !matches!(new.name, Some(ObjectName::Identity(_)));
     for (new, _) in draft.created().filter(unsettled) {
         let mut olds = possible_predecessors(draft, new);
         olds.retain(|old| old.address != new.address);
@@ -65,10 +65,10 @@ pub(crate) fn namesakes(draft: &DraftPlan<'_>) -> Vec<(Address, Address)> {
 /// Finds the objects about to be deleted that may be the same real object as `created`.
 fn possible_predecessors<'d>(
     draft: &'d DraftPlan<'_>,
-    created: &Description,
-) -> Vec<&'d Description> {
-    let is_deleted_first = |old: &&Description| {
-        old.side == Side::Prior && draft.graph.change(&old.address).is_some_and(goes_first)
+    created: &ObjectDescription,
+) -> Vec<&'d ObjectDescription> {
+    let is_deleted_first = |old: &&ObjectDescription| {
+        old.side == ObjectSide::Prior && draft.graph.change(&old.address).is_some_and(goes_first)
     };
 
     // A key that the provider declares is reliable, so it takes precedence over names.
@@ -79,7 +79,7 @@ fn possible_predecessors<'d>(
     }
 
     // If several have the same name, rule out those that are known to be in another location.
-    let same_name = draft.objects.namesakes(created, Side::Prior);
+    let same_name = draft.objects.namesakes(created, ObjectSide::Prior);
     let mut same_name: Vec<_> = same_name.filter(is_deleted_first).collect();
     if same_name.len() > 1 {
         same_name.retain(|old| !old.place.is_apart_from(&created.place));
@@ -119,8 +119,8 @@ pub(crate) fn precedences(draft: &DraftPlan<'_>) -> Vec<DeletionPrecedence> {
                 .collect::<Vec<_>>()
         };
         precedences.extend(among_namesakes(
-            &same(Side::Prior, goes_first),
-            &same(Side::Planned, comes_last),
+            &same(ObjectSide::Prior, goes_first),
+            &same(ObjectSide::Planned, comes_last),
         ));
     }
 
@@ -153,7 +153,10 @@ pub(crate) fn precedences(draft: &DraftPlan<'_>) -> Vec<DeletionPrecedence> {
 /// Every creation follows every deletion, except that replacements of different types which both
 /// keep the name do not wait for each other. Their objects have coexisted, and if one deletion
 /// failed, the other object would stay destroyed.
-fn among_namesakes(deleted: &[&Description], created: &[&Description]) -> Vec<DeletionPrecedence> {
+fn among_namesakes(
+    deleted: &[&ObjectDescription],
+    created: &[&ObjectDescription],
+) -> Vec<DeletionPrecedence> {
     let mut removed: BTreeSet<_> = deleted
         .iter()
         .map(|old| (&old.address, type_of(old)))
@@ -188,7 +191,7 @@ fn among_namesakes(deleted: &[&Description], created: &[&Description]) -> Vec<De
 }
 
 /// The provider package and the type name of an object.
-fn type_of(object: &Description) -> (&str, &str) {
+fn type_of(object: &ObjectDescription) -> (&str, &str) {
     (&object.binding.package, &object.family.type_name)
 }
 
@@ -242,20 +245,20 @@ struct RenameCandidates<'g> {
     indexes: HashMap<Vec<Name>, HashMap<ComparedValues, Vec<DeletedObject<'g>>>>,
 }
 
-type DeletedObject<'g> = (&'g Description, &'g VisitedNode);
+type DeletedObject<'g> = (&'g ObjectDescription, &'g VisitedNode);
 type ComparedValues = (Option<ObjectName>, Vec<Value>);
 
 impl<'g> RenameCandidates<'g> {
     /// Finds a deleted object that looks like the `planned` one, and removes it from the index in
     /// which it was found. An object with a name is compared by its naming attributes, and any
     /// other by all its known attributes.
-    fn take(&mut self, planned: &Description, new: &VisitedNode) -> Option<&'g VisitedNode> {
+    fn take(&mut self, planned: &ObjectDescription, new: &VisitedNode) -> Option<&'g VisitedNode> {
         let is_named = planned.name.is_some();
         let compared: Vec<Name> = known(&new.after)
             .map(|(name, _)| name.clone())
             .filter(|name| !is_named || names::is_name(name))
             .collect();
-        let key = |described: &Description, object: &Value| {
+        let key = |described: &ObjectDescription, object: &Value| {
             (
                 if is_named {
                     described.name.clone()
@@ -300,7 +303,7 @@ impl<'g> RenameCandidates<'g> {
 
 /// The warning that the first of `renames` looks like a rename, with the move that would keep its
 /// object. `None` if there are no renames.
-pub(crate) fn warning(graph: &Graph, renames: &[ApparentRename]) -> Option<Diagnostic> {
+pub(crate) fn warning(graph: &PlanGraph, renames: &[ApparentRename]) -> Option<Diagnostic> {
     let (ApparentRename { old, new, .. }, others) = renames.split_first()?;
     let mut detail = vec![format!(
         "{old} will be destroyed with all its data, and {new} will be created."
@@ -340,7 +343,7 @@ pub(crate) fn warning(graph: &Graph, renames: &[ApparentRename]) -> Option<Diagn
 
 /// Whether one group is gone, the other is new, and no member seems to have gone elsewhere.
 fn is_group_renamed(
-    graph: &Graph,
+    graph: &PlanGraph,
     renames: &[ApparentRename],
     old: &Address,
     new: &Address,

@@ -5,14 +5,14 @@ use std::collections::HashSet;
 use pravo_model::Address;
 use pravo_model::plan::Action;
 
-use crate::objects::Side;
-use crate::plan::graph::dependencies::Graph;
+use crate::objects::ObjectSide;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{Node, NodeOutcome};
 
 /// Propagates `create_before_destroy` to the replaced dependencies of each replacement that has it.
 /// Returns the dependencies that must destroy first all the same.
-pub(crate) fn spread_create_before_destroy(graph: &mut Graph) -> HashSet<Address> {
+pub(crate) fn spread_create_before_destroy(graph: &mut PlanGraph) -> HashSet<Address> {
     let creates_first = |node: &Node| {
         node.visited()
             .is_some_and(|visited| visited.action == Action::CreateThenDelete)
@@ -37,7 +37,7 @@ pub(crate) fn spread_create_before_destroy(graph: &mut Graph) -> HashSet<Address
 /// a rename without `$from`.
 pub(crate) fn successors(draft: &DraftPlan<'_>) -> Vec<(Address, Address)> {
     let pairs = draft.created().filter_map(|(new, _)| {
-        let same = draft.objects.with_identity_of(new, Side::Prior);
+        let same = draft.objects.with_identity_of(new, ObjectSide::Prior);
         let (old, _) = draft
             .graph
             .changes(same)
@@ -49,7 +49,7 @@ pub(crate) fn successors(draft: &DraftPlan<'_>) -> Vec<(Address, Address)> {
 }
 
 /// Switches a replacement to destroy first if another resource creates its old object again.
-pub(crate) fn make_way(graph: &mut Graph, successors: &[(Address, Address)]) {
+pub(crate) fn make_way(graph: &mut PlanGraph, successors: &[(Address, Address)]) {
     for (old, _) in successors {
         if let Some(NodeOutcome::Visited(visited)) = graph
             .find(old)

@@ -7,7 +7,7 @@ use pravo_model::schema::ResourceFeatures;
 use pravo_model::{Address, Value};
 
 use super::actions::PlannedAction;
-use crate::objects::Side;
+use crate::objects::ObjectSide;
 use crate::objects::names::{matches, string_at};
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{NodeId, VisitedNode};
@@ -41,7 +41,7 @@ pub(crate) fn of(
         else {
             continue;
         };
-        let object = [Side::Planned, Side::Prior]
+        let object = [ObjectSide::Planned, ObjectSide::Prior]
             .into_iter()
             .find_map(|side| objects.get(&action.target.address, side));
         let change = if visited.action == Action::Delete

@@ -13,10 +13,10 @@ use super::deletion_settings;
 use crate::bodies::Body;
 use crate::diagnostics::Failed;
 use crate::proposed::placeholder;
-use crate::providers::calls::{Calls, ImportKey, PlanInput, ResourcePlan, Verdict};
+use crate::providers::calls::{ImportKey, PlanInput, PlanVerdict, ProviderCalls, ResourcePlan};
 use crate::providers::consent::{self, Consent};
-use crate::providers::pool::Slot;
-use crate::providers::services::Services;
+use crate::providers::pool::ProviderSlot;
+use crate::providers::services::RunServices;
 use crate::providers::subject::Subject;
 use crate::records::Record;
 use crate::records::{CurrentObject, Handle};
@@ -27,7 +27,7 @@ use crate::shape::without_write_only;
 pub(crate) struct ResourceJob {
     pub(crate) subject: Subject,
     /// `None` while the provider is pending. The resource is then a new one.
-    pub(crate) slot: Option<Arc<Slot>>,
+    pub(crate) slot: Option<Arc<ProviderSlot>>,
     pub(crate) body: Box<Body>,
     pub(crate) visit: ProviderVisit,
     pub(crate) source: PriorSource,
@@ -87,7 +87,7 @@ impl Disposal {
     /// Asks the provider about the deletion of `object`, or of `adjusted` if the deletion settings
     /// have changed. Also returns the private bytes for the delete.
     async fn plan(
-        calls: &mut Calls<'_>,
+        calls: &mut ProviderCalls<'_>,
         object: &CurrentObject,
         adjusted: Result<Option<CurrentObject>, Diagnostic>,
     ) -> Result<(Self, Handle), Failed> {
@@ -109,7 +109,7 @@ impl Disposal {
 /// A record whose object is to be deleted.
 pub(crate) struct DeletionJob {
     pub(crate) subject: Subject,
-    pub(crate) slot: Arc<Slot>,
+    pub(crate) slot: Arc<ProviderSlot>,
     pub(crate) record: Record,
     pub(crate) read: bool,
     /// In a destroy, the configuration of the resource, if its type has deletion settings.
@@ -131,7 +131,7 @@ impl ResourceJob {
     /// forced. `key` is the plan's key, for digests.
     pub(crate) async fn examine_resource(
         &mut self,
-        services: &Services,
+        services: &RunServices,
         key: &[u8; 32],
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Result<ExaminedResource, Failed> {
@@ -163,7 +163,7 @@ impl ResourceJob {
         let is_update = examined
             .plan
             .as_ref()
-            .is_some_and(|plan| plan.verdict != Verdict::Replace);
+            .is_some_and(|plan| plan.verdict != PlanVerdict::Replace);
         match consent::take_warning(diagnostics, consent::conflicts_path(&self.subject)) {
             Some(warning) if is_update && !self.consent.force_conflicts => {
                 let help = "to overwrite these fields in this run, pass --force-conflicts";
@@ -178,7 +178,7 @@ impl ResourceJob {
     /// A change or an error may only mean that the record is outdated, so neither is reported.
     async fn unchanged_as_stored(
         &mut self,
-        services: &Services,
+        services: &RunServices,
         key: &[u8; 32],
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Option<ExaminedResource> {
@@ -198,7 +198,7 @@ impl ResourceJob {
         let unchanged = examined.filter(|one| {
             one.plan
                 .as_ref()
-                .is_some_and(|plan| plan.verdict == Verdict::NoOp)
+                .is_some_and(|plan| plan.verdict == PlanVerdict::NoOp)
         });
         self.visit.read = unchanged.is_none();
         if unchanged.is_some() {
@@ -214,7 +214,7 @@ impl ResourceJob {
             || examined
                 .plan
                 .as_ref()
-                .is_some_and(|plan| plan.verdict == Verdict::Replace)
+                .is_some_and(|plan| plan.verdict == PlanVerdict::Replace)
     }
 
     /// With `--adopt`, the ID of the existing object that stands in the way of a create.
@@ -228,7 +228,7 @@ impl ResourceJob {
         let plan = examined
             .plan
             .as_ref()
-            .filter(|plan| may_adopt && plan.verdict == Verdict::Create)?;
+            .filter(|plan| may_adopt && plan.verdict == PlanVerdict::Create)?;
         let id = self.subject.primary_identity(&plan.planned)?;
         let paths = [
             consent::existence_path(&self.subject),
@@ -245,7 +245,7 @@ impl ResourceJob {
     /// no change.
     async fn examine(
         &self,
-        services: &Services,
+        services: &RunServices,
         key: &[u8; 32],
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Result<ExaminedResource, Failed> {
@@ -265,7 +265,7 @@ impl ResourceJob {
         }
 
         let provider = services.pool.get(slot, diagnostics).await?;
-        let mut calls = Calls {
+        let mut calls = ProviderCalls {
             provider: &provider,
             subject: &self.subject,
             diagnostics,
@@ -309,7 +309,7 @@ impl ResourceJob {
         // A provider may find out only here that an object is due. A new forecast for a volatile
         // attribute does not make it so.
         if reason.is_none()
-            && plan.verdict != Verdict::Replace
+            && plan.verdict != PlanVerdict::Replace
             && !self.subject.needs_plan(&prior.value, &plan.planned)
         {
             return Ok(ExaminedResource {
@@ -322,7 +322,7 @@ impl ResourceJob {
         }
 
         let mut disposal = Disposal::Delete;
-        if plan.verdict == Verdict::Replace
+        if plan.verdict == PlanVerdict::Replace
             && !prior.value.is_null()
             && self.subject.behaviour().plans_deletion_in_replacement
         {
@@ -364,7 +364,7 @@ impl ResourceJob {
     /// Reads a data source.
     pub(crate) async fn read_data_source(
         &self,
-        services: &Services,
+        services: &RunServices,
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Result<Value, Failed> {
         services
@@ -383,7 +383,10 @@ impl ResourceJob {
 
     /// The recorded object, upgraded or converted to the current schema. Its value is null if the
     /// job does not start from a record.
-    async fn recorded_object(&self, calls: &mut Calls<'_>) -> Result<CurrentObject, Failed> {
+    async fn recorded_object(
+        &self,
+        calls: &mut ProviderCalls<'_>,
+    ) -> Result<CurrentObject, Failed> {
         let record = self.visit.record.as_ref();
         let object = record.and_then(|record| record.object.as_ref());
         match (&self.source, record, object) {
@@ -405,8 +408,8 @@ impl ResourceJob {
     /// the `recorded` object is used as it is.
     async fn current_object(
         &self,
-        services: &Services,
-        calls: &mut Calls<'_>,
+        services: &RunServices,
+        calls: &mut ProviderCalls<'_>,
         recorded: &CurrentObject,
     ) -> Result<Option<CurrentObject>, Failed> {
         let address = self.subject.address();
@@ -437,7 +440,7 @@ impl ResourceJob {
             &placeholder(shape, &shape.complete(&self.body.config)),
         );
         let plan = Some(ResourcePlan {
-            verdict: Verdict::Create,
+            verdict: PlanVerdict::Create,
             planned,
             handle: Handle::default(),
             replace_paths: Vec::new(),
@@ -456,7 +459,7 @@ impl DeletionJob {
     /// that.
     pub(crate) async fn examine(
         &self,
-        services: &Services,
+        services: &RunServices,
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Result<ExaminedDeletion, Failed> {
         let Self {
@@ -485,7 +488,7 @@ impl DeletionJob {
         }
 
         let provider = services.pool.get(slot, diagnostics).await?;
-        let mut calls = Calls {
+        let mut calls = ProviderCalls {
             provider: &provider,
             subject,
             diagnostics,

@@ -9,11 +9,11 @@ use pravo_model::plan::Action;
 use pravo_model::specification::InstanceId;
 
 use crate::bodies::Body;
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::node::NodeOutcome;
 use crate::plan::graph::report::PlanReport;
 use crate::providers::calls::ImportKey;
-use crate::providers::instances::Instances;
+use crate::providers::instances::ProviderInstances;
 use crate::providers::subject::Subject;
 
 /// An `$import` of the specification.
@@ -49,7 +49,7 @@ impl DeclaredImport {
 /// Warns about objects that more than one address imports, even if an earlier run did the import.
 pub(crate) fn warn_of_duplicates(
     mut imports: Vec<DeclaredImport>,
-    instances: &Instances,
+    instances: &ProviderInstances,
     report: &mut PlanReport,
 ) {
     imports.sort_by(|a, b| a.address.cmp(&b.address));
@@ -85,7 +85,7 @@ pub(crate) fn warn_of_duplicates(
 
 /// Turns every planned change into a no-op, since `pravo import` imports an object and does nothing
 /// else. The record gets no fingerprint, so the next run plans whatever its configuration requires.
-pub(crate) fn only_adopt(graph: &mut Graph) {
+pub(crate) fn only_adopt(graph: &mut PlanGraph) {
     for id in graph.ids() {
         let node = graph.node_mut(id);
         let Some(NodeOutcome::Visited(visited)) = &mut node.outcome else {
@@ -105,7 +105,7 @@ pub(crate) fn only_adopt(graph: &mut Graph) {
 
 /// Whether an id means the same object to two provider instances, because they have the same
 /// configuration.
-fn are_alike(instances: &Instances, one: InstanceId, other: InstanceId) -> bool {
+fn are_alike(instances: &ProviderInstances, one: InstanceId, other: InstanceId) -> bool {
     let identity = |id| {
         instances
             .get(id)

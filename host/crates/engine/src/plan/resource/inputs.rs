@@ -13,10 +13,10 @@ use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Dependencies};
 
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::node::{Node, NodeId, ReadStatus};
 use crate::providers::old_sdk::equivalent;
-use crate::records::fingerprint::Match;
+use crate::records::fingerprint::FingerprintMatch;
 
 #[derive(Default)]
 pub(crate) struct ChangeInputs {
@@ -63,7 +63,7 @@ impl ChangeInputs {
     }
 
     /// For each deletion, what the `count` and `for_each` around it have read.
-    fn of_deletions<'g>(&self, graph: &'g Graph) -> HashMap<&'g Address, Dependencies> {
+    fn of_deletions<'g>(&self, graph: &'g PlanGraph) -> HashMap<&'g Address, Dependencies> {
         let moved = Dependencies::union_of(self.moved_expansions.iter().cloned());
         graph
             .iter()
@@ -74,7 +74,7 @@ impl ChangeInputs {
 
     /// The aged resources that were skipped, and whose values have gone into a change. A value can
     /// pass through the body of an unchanged resource, so references are followed all the way.
-    pub(crate) fn of_changes(&self, graph: &Graph, language: Language) -> Vec<NodeId> {
+    pub(crate) fn of_changes(&self, graph: &PlanGraph, language: Language) -> Vec<NodeId> {
         if self.used.is_empty() {
             return Vec::new();
         }
@@ -86,7 +86,7 @@ impl ChangeInputs {
             }
             // In CUE, a data source that returns what it did before is no reason to read more.
             (Kind::Data, Some(read)) if language != Language::Terraform => {
-                node.matched != Match::OtherLogin || read.before != read.after
+                node.matched != FingerprintMatch::OtherLogin || read.before != read.after
             }
             (Kind::Data, _) => language == Language::Terraform,
             (_, Some(visited)) => visited.action == Action::Update || visited.creates(),

@@ -18,10 +18,10 @@ use crate::bodies::ignore_changes::ignored_differences;
 use crate::plan::data::withheld::has_rules;
 use crate::plan::graph::node::{Node, NodeOutcome, ReadStatus, RecordWrite, VisitedNode};
 use crate::plan::graph::report::PlanReport;
-use crate::providers::calls::{ResourcePlan, Verdict};
-use crate::providers::instances::Instances;
+use crate::providers::calls::{PlanVerdict, ResourcePlan};
+use crate::providers::instances::ProviderInstances;
 use crate::providers::known_config::KnownConfig;
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::plan_key;
 use crate::records::{CurrentObject, Handle, LastRead, marks_after_read, recorded_marks};
@@ -35,8 +35,8 @@ pub(crate) struct Integrator<'a> {
     pub(crate) was_interrupted: bool,
     pub(crate) report: &'a mut PlanReport,
     pub(crate) rules: PlanRules<'a>,
-    pub(crate) instances: &'a Instances,
-    pub(crate) pool: &'a Pool,
+    pub(crate) instances: &'a ProviderInstances,
+    pub(crate) pool: &'a ProviderPool,
     /// The state's key for fingerprints.
     pub(crate) key: &'a [u8; 32],
 }
@@ -302,14 +302,14 @@ impl Integrator<'_> {
                     .subject
                     .is_same_object(&visited.before, &plan.planned);
         visited.action = match plan.verdict {
-            Verdict::NoOp => Action::NoOp,
-            Verdict::Create if is_retyped => Action::DeleteThenCreate,
-            Verdict::Create => Action::Create,
-            Verdict::Update => Action::Update,
-            Verdict::Replace if body.meta.create_before_destroy && !visited.destroys_first => {
+            PlanVerdict::NoOp => Action::NoOp,
+            PlanVerdict::Create if is_retyped => Action::DeleteThenCreate,
+            PlanVerdict::Create => Action::Create,
+            PlanVerdict::Update => Action::Update,
+            PlanVerdict::Replace if body.meta.create_before_destroy && !visited.destroys_first => {
                 Action::CreateThenDelete
             }
-            Verdict::Replace => Action::DeleteThenCreate,
+            PlanVerdict::Replace => Action::DeleteThenCreate,
         };
         visited.replaces_type = match record {
             Some(record) if is_retyped => Some(record.type_name.clone()),
@@ -324,7 +324,7 @@ impl Integrator<'_> {
             );
             return Err(Diagnostic::error("plan.prevent_destroy", text));
         }
-        if plan.verdict == Verdict::Replace
+        if plan.verdict == PlanVerdict::Replace
             && body.meta.create_before_destroy
             && visited.destroys_first
         {

@@ -4,7 +4,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::state::IntentAction;
 
 use super::jobs::JobResult;
-use crate::providers::calls::{ImportKey, Verdict};
+use crate::providers::calls::{ImportKey, PlanVerdict};
 use crate::providers::consent::Consent;
 use crate::records::Intent;
 
@@ -88,5 +88,5 @@ fn keeps_object(result: &JobResult) -> bool {
     examined
         .plan
         .as_ref()
-        .is_none_or(|plan| plan.verdict != Verdict::Replace)
+        .is_none_or(|plan| plan.verdict != PlanVerdict::Replace)
 }

@@ -13,10 +13,10 @@ use super::examine::{DeletionJob, ExaminedDeletion, ExaminedResource, ResourceJo
 use crate::bodies::Body;
 use crate::diagnostics::Failed;
 use crate::plan::graph::node::NodeId;
-use crate::providers::calls::Calls;
-use crate::providers::functions::{self, Call};
-use crate::providers::pool::Slot;
-use crate::providers::services::Services;
+use crate::providers::calls::ProviderCalls;
+use crate::providers::functions::{self, FunctionCall};
+use crate::providers::pool::ProviderSlot;
+use crate::providers::services::RunServices;
 use crate::providers::subject::Subject;
 use crate::run::failure::Failure;
 use crate::run::interrupt::Interrupt;
@@ -29,16 +29,16 @@ pub(crate) enum Job {
     Data(Box<ResourceJob>),
     Open {
         subject: Subject,
-        slot: Arc<Slot>,
+        slot: Arc<ProviderSlot>,
         body: Box<Body>,
     },
     Destroy(Box<DeletionJob>),
     Action {
         subject: Subject,
-        slot: Arc<Slot>,
+        slot: Arc<ProviderSlot>,
         config: Value,
     },
-    Call(Call),
+    Call(FunctionCall),
 }
 
 impl Job {
@@ -58,7 +58,7 @@ pub(crate) enum JobResult {
     Open(Subject, Value),
     Destroy(Box<DeletionJob>, ExaminedDeletion),
     Action,
-    Call(Call, Option<Value>),
+    Call(FunctionCall, Option<Value>),
 }
 
 pub(crate) struct FinishedJob {
@@ -79,7 +79,7 @@ pub(crate) struct JobQueue {
 }
 
 struct SharedWithWorkers {
-    services: Arc<Services>,
+    services: Arc<RunServices>,
     interrupt: Interrupt,
     key: [u8; 32],
     parallelism: usize,
@@ -98,7 +98,7 @@ struct JobBoard {
 
 impl JobQueue {
     pub(crate) fn new(
-        services: Arc<Services>,
+        services: Arc<RunServices>,
         interrupt: Interrupt,
         key: [u8; 32],
         parallelism: usize,
@@ -222,7 +222,7 @@ impl SharedWithWorkers {
 
 /// Makes the provider calls of one job. `key` is the plan's key, for digests.
 async fn run(
-    services: &Services,
+    services: &RunServices,
     key: &[u8; 32],
     job: Job,
     diagnostics: &mut Vec<Diagnostic>,
@@ -257,7 +257,7 @@ async fn run(
             config,
         } => {
             let provider = services.pool.get(&slot, diagnostics).await?;
-            Calls {
+            ProviderCalls {
                 provider: &provider,
                 subject: &subject,
                 diagnostics,

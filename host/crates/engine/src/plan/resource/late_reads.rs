@@ -10,7 +10,7 @@ use pravo_model::{Address, Dependencies};
 
 use super::reads::RequiredReads;
 use crate::bodies::Body;
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 
 #[derive(Default)]
 pub(crate) struct LateReads {
@@ -35,7 +35,7 @@ impl LateReads {
     }
 
     /// The blocks that lose instances and that a data source waits for. Every node must be decided.
-    pub(crate) fn shrinking(&self, graph: &Graph) -> Vec<ShrinkingBlock> {
+    pub(crate) fn shrinking(&self, graph: &PlanGraph) -> Vec<ShrinkingBlock> {
         if self.readers.is_empty() {
             return Vec::new();
         }
@@ -74,7 +74,7 @@ impl LateReads {
     }
 
     /// Defers the data sources that have to wait. Every node must be decided.
-    pub(crate) fn defer(&self, graph: &Graph, reads: &mut RequiredReads) {
+    pub(crate) fn defer(&self, graph: &PlanGraph, reads: &mut RequiredReads) {
         let blocks = self.shrinking(graph);
         for reader in blocks.into_iter().flat_map(|block| block.readers) {
             let action = graph.find(&reader).map(|id| graph.node(id).action());

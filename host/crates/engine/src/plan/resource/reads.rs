@@ -11,10 +11,10 @@ use std::collections::{HashMap, HashSet};
 use pravo_model::Address;
 
 use crate::plan::data::reads::Cause;
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::ephemerals::NeededEphemerals;
 use crate::plan::graph::node::{NodeId, ReadStatus};
-use crate::records::location::Mismatch;
+use crate::records::location::LocationMismatch;
 
 /// A check's finding that a resource should have been read.
 #[derive(Clone, Copy)]
@@ -43,7 +43,7 @@ pub(crate) struct RequiredReads {
     deferred: HashSet<Address>,
     /// The provider instances that are in another account than Terraform's records. Their objects
     /// are held back instead of being read.
-    other_accounts: HashMap<Address, Mismatch>,
+    other_accounts: HashMap<Address, LocationMismatch>,
     pub(crate) ephemerals: NeededEphemerals,
     /// The first reason that was found for each read. It never decides whether that read happens.
     causes: HashMap<Address, Cause>,
@@ -66,7 +66,7 @@ impl RequiredReads {
 
     /// Chooses how to fulfil the requests of a check, after every node has been decided. Returns
     /// the nodes that can be read at the end of this pass. The others need a new pass.
-    pub(crate) fn request(&mut self, graph: &Graph, requests: Vec<ReadRequest>) -> Vec<NodeId> {
+    pub(crate) fn request(&mut self, graph: &PlanGraph, requests: Vec<ReadRequest>) -> Vec<NodeId> {
         let mut to_read_now = Vec::new();
         for request in requests {
             let node = graph.node(request.node);
@@ -120,11 +120,15 @@ impl RequiredReads {
 
     /// Notes that a provider instance is in another account than its records. Returns whether that
     /// was not known yet.
-    pub(crate) fn add_other_account(&mut self, instance: Address, mismatch: Mismatch) -> bool {
+    pub(crate) fn add_other_account(
+        &mut self,
+        instance: Address,
+        mismatch: LocationMismatch,
+    ) -> bool {
         self.other_accounts.insert(instance, mismatch).is_none()
     }
 
-    pub(crate) fn other_account(&self, instance: &Address) -> Option<&Mismatch> {
+    pub(crate) fn other_account(&self, instance: &Address) -> Option<&LocationMismatch> {
         self.other_accounts.get(instance)
     }
 

@@ -18,9 +18,9 @@ use super::decide::PlanRules;
 use super::reads::RequiredReads;
 use crate::bodies::Body;
 use crate::plan::data::reads::Cause;
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::prior::PriorState;
-use crate::providers::instances::Instances;
+use crate::providers::instances::ProviderInstances;
 use crate::records::{Head, LastRead};
 use crate::run::options::Refresh;
 
@@ -45,7 +45,7 @@ pub(crate) struct DataSourceReuse {
 impl DataSourceReuse {
     /// Starts from what the providers were configured from at the last apply, so that a plan rarely
     /// has to start over.
-    pub(crate) fn new(instances: &Instances, prior: &PriorState<'_>) -> Self {
+    pub(crate) fn new(instances: &ProviderInstances, prior: &PriorState<'_>) -> Self {
         let mut inputs = DependencyClosure::default();
         inputs.extend(instances.all_stored_dependencies(), |address| {
             Some(&prior.unclaimed.get(address)?.dependencies)
@@ -111,7 +111,7 @@ impl DataSourceReuse {
     /// on.
     pub(crate) fn add_inputs(
         &mut self,
-        graph: &Graph,
+        graph: &PlanGraph,
         dependencies: &Dependencies,
         reads: &mut RequiredReads,
     ) {
@@ -126,7 +126,12 @@ impl DataSourceReuse {
     }
 
     /// Notes the dependencies of a body, which may arrive after the configuration that reads it.
-    pub(crate) fn add_body(&mut self, graph: &Graph, address: &Address, reads: &mut RequiredReads) {
+    pub(crate) fn add_body(
+        &mut self,
+        graph: &PlanGraph,
+        address: &Address,
+        reads: &mut RequiredReads,
+    ) {
         if self.inputs.addresses.contains(address)
             && let Some(dependencies) = dependencies_in(graph, address)
         {
@@ -136,7 +141,7 @@ impl DataSourceReuse {
 
     /// Requires a read of each data source that was reused within its refresh age, if a change may
     /// be based on its answer. Every node must be decided.
-    pub(crate) fn check_changes(&self, graph: &Graph, reads: &mut RequiredReads) {
+    pub(crate) fn check_changes(&self, graph: &PlanGraph, reads: &mut RequiredReads) {
         let mut recent: Vec<_> = self
             .reused
             .iter()
@@ -181,7 +186,7 @@ fn has_lasting_settings(providers: &dyn Providers, instance: &Instance) -> bool 
     })
 }
 
-fn dependencies_in<'g>(graph: &'g Graph, address: &Address) -> Option<&'g Dependencies> {
+fn dependencies_in<'g>(graph: &'g PlanGraph, address: &Address) -> Option<&'g Dependencies> {
     Some(&graph.node(graph.find(address)?).dependencies)
 }
 

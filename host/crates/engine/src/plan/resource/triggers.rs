@@ -8,7 +8,7 @@ use pravo_model::front_end::ReplaceTrigger;
 use pravo_model::plan::Action;
 
 use crate::diagnostics::some_of;
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 
 /// The triggers of a specification, by the resource that they replace.
 #[derive(Default)]
@@ -23,7 +23,7 @@ impl ReplaceTriggers {
     }
 
     /// Whether a resource has to be replaced. Its dependencies must be decided.
-    pub(crate) fn fire_for(&self, graph: &Graph, resource: &Address) -> bool {
+    pub(crate) fn fire_for(&self, graph: &PlanGraph, resource: &Address) -> bool {
         self.0
             .get(resource)
             .is_some_and(|triggers| triggers.iter().any(|trigger| fires(graph, trigger)))
@@ -33,7 +33,7 @@ impl ReplaceTriggers {
     /// not this round gets to them. Those outside the scope only get a warning.
     pub(crate) fn fired(
         &self,
-        graph: &Graph,
+        graph: &PlanGraph,
         in_scope: impl Fn(&Address) -> bool,
         warnings: &mut Vec<Diagnostic>,
     ) -> HashMap<&Address, Vec<Address>> {
@@ -68,7 +68,7 @@ impl ReplaceTriggers {
 }
 
 /// Whether the source of `trigger` changes in a way that replaces its resource.
-fn fires(graph: &Graph, trigger: &ReplaceTrigger) -> bool {
+fn fires(graph: &PlanGraph, trigger: &ReplaceTrigger) -> bool {
     let Some(source) = graph
         .find(&trigger.source)
         .and_then(|id| graph.node(id).visited())

@@ -26,10 +26,10 @@ use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{NodeId, ReadStatus};
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::providers::instances::{self, ProviderInstance};
-use crate::providers::pool::{Pool, Slot};
-use crate::records::Load;
-use crate::records::fingerprint::Match;
-use crate::records::location::{Mismatch, UNKNOWN_ACCOUNT};
+use crate::providers::pool::{ProviderPool, ProviderSlot};
+use crate::records::LoadRecords;
+use crate::records::fingerprint::FingerprintMatch;
+use crate::records::location::{LocationMismatch, UNKNOWN_ACCOUNT};
 use crate::run::failure::Failure;
 use crate::run::options::Refresh;
 
@@ -40,7 +40,7 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 /// An instance whose account is to be compared.
 struct AccountQuestion {
     provider: Arc<ProviderInstance>,
-    slot: Arc<Slot>,
+    slot: Arc<ProviderSlot>,
     skipped: Vec<NodeId>,
     recorded: String,
 }
@@ -108,7 +108,7 @@ pub(super) async fn check(
     // A record from another login cannot be skipped unless the answers have settled it.
     for (id, node) in draft.graph.iter() {
         if node.reading == ReadStatus::Skipped
-            && node.matched == Match::OtherLogin
+            && node.matched == FingerprintMatch::OtherLogin
             && !settled.contains(&id)
         {
             dispatcher.reads.distrust_login(&node.address);
@@ -185,7 +185,7 @@ fn instances_to_ask(
             && !provider.connection(&pool).is_untrusted
             || skipped
                 .iter()
-                .any(|id| node(id).matched == Match::OtherLogin);
+                .any(|id| node(id).matched == FingerprintMatch::OtherLogin);
         if may_start && !provider.instance.config.is_wholly_known() {
             dispatcher.need_ephemerals_of(&draft.graph, &address);
         }
@@ -223,7 +223,7 @@ fn recorded_account<'i>(
 }
 
 /// Groups the instances for which one answer serves.
-fn by_login(pool: &Pool, questions: Vec<AccountQuestion>) -> Vec<Vec<AccountQuestion>> {
+fn by_login(pool: &ProviderPool, questions: Vec<AccountQuestion>) -> Vec<Vec<AccountQuestion>> {
     let mut groups = BTreeMap::<_, Vec<_>>::new();
     for question in questions {
         let provider = &question.provider;
@@ -243,7 +243,7 @@ fn by_login(pool: &Pool, questions: Vec<AccountQuestion>) -> Vec<Vec<AccountQues
 }
 
 /// Asks one provider of `group` for its account, preferably one that is already running.
-async fn ask_for_account(pool: &Pool, group: &[AccountQuestion]) -> AccountAnswer {
+async fn ask_for_account(pool: &ProviderPool, group: &[AccountQuestion]) -> AccountAnswer {
     let running = group.iter().find(|one| one.slot.running().is_some());
     let Some(AccountQuestion { provider, slot, .. }) = running.or(group.first()) else {
         return AccountAnswer::Account(None);
@@ -292,7 +292,7 @@ fn compare_account(
         skipped, recorded, ..
     } = question;
     if recorded != account {
-        let mismatch = Mismatch::of_accounts(recorded, account);
+        let mismatch = LocationMismatch::of_accounts(recorded, account);
         draft
             .report
             .displaced
@@ -304,7 +304,7 @@ fn compare_account(
     for id in skipped {
         let node = draft.graph.node(*id);
         // A record without a location is where the others of its instance are.
-        if node.matched == Match::OtherLogin
+        if node.matched == FingerprintMatch::OtherLogin
             && let Some(record) = draft.prior.view.load(node.stored_address())?
             && record.locations().all(is_here)
         {

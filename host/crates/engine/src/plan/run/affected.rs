@@ -14,7 +14,7 @@ use pravo_model::{Address, Dependencies, Value};
 
 use super::skipped::DecidedPass;
 use crate::objects::effects::{touched_by_deletions, touched_by_update};
-use crate::objects::{Description, Index, Place, Side};
+use crate::objects::{ObjectDescription, ObjectIndex, ObjectPlace, ObjectSide};
 use crate::plan::checks::referrers::{AddressSet, held_name, names_of};
 use crate::plan::data::mode::PlanMode;
 use crate::plan::data::reads::Cause;
@@ -25,7 +25,7 @@ use crate::plan::resource::dispatch::Dispatcher;
 use crate::plan::resource::reads::ReadRequest;
 use crate::providers::subject::Subject;
 use crate::records::foreign_changes::ForeignChanges;
-use crate::records::{Handle, Load, Record};
+use crate::records::{Handle, LoadRecords, Record};
 use crate::run::failure::Failure;
 use crate::run::options::Refresh;
 
@@ -219,7 +219,7 @@ pub(super) fn in_missing_containers(
     let by_address: HashMap<_, _> = nodes().map(|node| (node.stored_address(), node)).collect();
     // The contents of each container, and the container itself.
     let mut groups = BTreeMap::<_, (Vec<&Node>, Vec<&Node>)>::new();
-    for object in index.all(Side::Prior) {
+    for object in index.all(ObjectSide::Prior) {
         let Some(node) = by_address.get(&object.address) else {
             continue;
         };
@@ -257,7 +257,7 @@ pub(super) fn in_missing_containers(
 }
 
 /// The objects that may change if these are updated or deleted.
-fn related(index: &Index, changed: &[Description]) -> BTreeSet<Address> {
+fn related(index: &ObjectIndex, changed: &[ObjectDescription]) -> BTreeSet<Address> {
     let mut found = touched_by_deletions(index, changed);
     for object in changed {
         found.extend(touched_by_update(index, object));
@@ -282,7 +282,7 @@ impl ObjectDescriber<'_> {
         instance: &Address,
         value: &Value,
         handle: &Handle,
-    ) -> Description {
+    ) -> ObjectDescription {
         let Dispatcher {
             pool, instances, ..
         } = self.dispatcher;
@@ -292,10 +292,10 @@ impl ObjectDescriber<'_> {
         {
             handle.relocate(pool.site(&slot).location());
         }
-        let place = Place::new(subject.package(), &handle);
-        Description::new(
+        let place = ObjectPlace::new(subject.package(), &handle);
+        ObjectDescription::new(
             subject.address(),
-            Side::Prior,
+            ObjectSide::Prior,
             subject,
             self.instance.clone(),
             value,
@@ -304,7 +304,7 @@ impl ObjectDescriber<'_> {
     }
 
     /// Describes the current and deposed objects of a record, unless they exist only in the state.
-    fn of_record(&self, subject: &Subject, record: &Record) -> Vec<Description> {
+    fn of_record(&self, subject: &Subject, record: &Record) -> Vec<ObjectDescription> {
         if subject.storage() == Storage::State {
             return Vec::new();
         }
@@ -326,8 +326,8 @@ impl ObjectDescriber<'_> {
     }
 
     /// All recorded objects, by their stored addresses.
-    fn index(&self) -> Result<Index, Failure> {
-        let mut index = Index::default();
+    fn index(&self) -> Result<ObjectIndex, Failure> {
+        let mut index = ObjectIndex::default();
         for record in self.draft.prior.view.load_all()? {
             if record.head.kind == Kind::Resource
                 && let Some(subject) = self.subject(&record)
@@ -345,7 +345,7 @@ impl ObjectDescriber<'_> {
     fn changed_by(
         &self,
         imports: &[ForeignChanges],
-    ) -> Option<(Vec<Description>, Vec<Description>)> {
+    ) -> Option<(Vec<ObjectDescription>, Vec<ObjectDescription>)> {
         let state = self.draft.prior.view;
         let mut written = Vec::new();
         let mut gone = Vec::new();

@@ -6,23 +6,23 @@ use super::planner::{AbortedPass, Planner, restart_if_outdated};
 use super::request::PlanRun;
 use super::surveyed::SpecificationSurvey;
 use super::{accounts, skipped};
-use crate::front_end::conversation::Advanced;
+use crate::front_end::conversation::BatchResult;
 use crate::plan::checks::options;
 use crate::plan::data::scope::Scope;
 use crate::plan::resource::dispatch::invocations::PlannedInvocation;
 use crate::plan::resource::imports::only_adopt;
 use crate::providers::instances::logins;
-use crate::providers::services::Services;
+use crate::providers::services::RunServices;
 use crate::run::failure::Failure;
 
 /// Decides every address in the specification and the state. Returns the actions to invoke. `scope`
 /// is surveyed only once, while the records still have the addresses that the operator knows.
 pub(super) async fn decide_all(
     request: &PlanRun<'_>,
-    services: &Services,
+    services: &RunServices,
     planner: &mut Planner<'_>,
     specification: &mut Box<dyn Conversation>,
-    ahead: Option<Advanced>,
+    ahead: Option<BatchResult>,
     scope: &mut Option<Scope>,
 ) -> Result<Vec<PlannedInvocation>, AbortedPass> {
     let rules = planner.dispatcher.rules;

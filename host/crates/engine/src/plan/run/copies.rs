@@ -10,7 +10,7 @@ use pravo_model::state::{StateError, StateView};
 use super::request::PlanRun;
 use crate::front_end::survey::{Known, Survey};
 use crate::providers::instances::PassedInstances;
-use crate::providers::services::Services;
+use crate::providers::services::RunServices;
 use crate::records::addresses::ConfirmedAddresses;
 use crate::run::failure::Failure;
 use crate::run::observer::Silent;
@@ -23,7 +23,7 @@ pub(super) async fn find(request: &PlanRun<'_>) -> Result<PassedInstances, Failu
         return Ok(PassedInstances::default());
     }
     let engine = &request.engine;
-    let services = Services::new(&engine.providers, &(Arc::new(Silent) as _));
+    let services = RunServices::new(&engine.providers, &(Arc::new(Silent) as _));
     let mut specification = engine.front_end.start(&Purpose::inspect(Demand::Nothing))?;
     let survey = Survey::new(state, &services.pool, Known::Records);
     // The plan's own evaluation reports what is wrong with the specification.

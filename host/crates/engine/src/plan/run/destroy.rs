@@ -14,27 +14,27 @@ use super::request::PlanRun;
 use super::surveyed::SpecificationSurvey;
 use crate::bodies::Body;
 use crate::front_end::configured_secrets::ConfiguredSecrets;
-use crate::front_end::provider_configs::{Configured, Configuring};
-use crate::objects::Side;
+use crate::front_end::provider_configs::{ProviderSurvey, ProviderSurveyResult};
+use crate::objects::ObjectSide;
 use crate::plan::checks::options::check_relocated;
 use crate::plan::data::mode::PlanMode;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::possible_moves::possible_moves;
 use crate::plan::resource::deletion_settings;
-use crate::providers::services::Services;
+use crate::providers::services::RunServices;
 use crate::run::failure::Failure;
 use crate::run::options::Refresh;
 
 /// Plans the deletion of everything in the scope.
 pub(super) async fn decide_all(
     request: &PlanRun<'_>,
-    services: &Services,
+    services: &RunServices,
     planner: &mut Planner<'_>,
     specification: &mut Box<dyn Conversation>,
 ) -> Result<(), Failure> {
     let front_end = request.engine.front_end;
     let options = &request.options;
-    let configuring = Configuring {
+    let configuring = ProviderSurvey {
         front_end,
         state: request.state,
         services,
@@ -46,7 +46,7 @@ pub(super) async fn decide_all(
         secrets.add(services.pool.providers(), &found);
         surveyed.add_for_destroy(services.pool.providers(), found);
     };
-    let Configured {
+    let ProviderSurveyResult {
         found: (surveyed, secrets),
         rules,
         passed,
@@ -158,7 +158,7 @@ fn check_unapplied_moves(
     bodies: &[(&Address, &Body)],
 ) -> Option<Diagnostic> {
     let bodies: HashMap<&Address, &Body> = bodies.iter().copied().collect();
-    let (old, new) = possible_moves(draft, Side::Declared).find(|(old, new)| {
+    let (old, new) = possible_moves(draft, ObjectSide::Declared).find(|(old, new)| {
         let settings =
             |object: &Value| deletion_settings::configured(old.subject.features(), object);
         bodies.get(&new.address).is_some_and(|body| {

@@ -11,9 +11,9 @@ use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{Node, NodeId, NodeOutcome};
 use crate::plan::order::actions::PlannedAction;
 use crate::plan::resource::dispatch::Dispatcher;
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
-use crate::records::Load;
+use crate::records::LoadRecords;
 use crate::records::location::DISPLACED;
 use crate::run::failure::Failure;
 use crate::run::options::Refresh;
@@ -152,7 +152,11 @@ fn complete_counts(draft: &mut DraftPlan<'_>, dispatcher: &Dispatcher<'_>, held_
 }
 
 /// The change that is shown for `action`.
-fn shown_change(draft: &mut DraftPlan<'_>, pool: &Pool, action: &PlannedAction) -> ResourceChange {
+fn shown_change(
+    draft: &mut DraftPlan<'_>,
+    pool: &ProviderPool,
+    action: &PlannedAction,
+) -> ResourceChange {
     if action.deposed.is_none()
         && let Some(change) = change_of(draft.graph.node_mut(action.node))
     {
@@ -181,7 +185,7 @@ fn shown_change(draft: &mut DraftPlan<'_>, pool: &Pool, action: &PlannedAction) 
 /// null if the object cannot be loaded.
 fn deposed_value(
     draft: &DraftPlan<'_>,
-    pool: &Pool,
+    pool: &ProviderPool,
     action: &PlannedAction,
 ) -> (Value, Vec<pravo_model::Path>) {
     let record = draft
@@ -213,7 +217,7 @@ fn deposed_value(
 /// The change for a move or an import of something that is otherwise unchanged.
 fn change_without_action(
     draft: &mut DraftPlan<'_>,
-    pool: &Pool,
+    pool: &ProviderPool,
     id: NodeId,
 ) -> Result<Option<ResourceChange>, Diagnostic> {
     if let Some(change) = change_of(draft.graph.node_mut(id)) {

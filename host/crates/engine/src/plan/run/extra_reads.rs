@@ -10,7 +10,7 @@ use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::ReadStatus;
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::providers::instances::settings::digests;
-use crate::records::fingerprint::Match;
+use crate::records::fingerprint::FingerprintMatch;
 use crate::records::settings::ProviderSettings;
 use crate::run::options::Refresh;
 
@@ -61,7 +61,7 @@ pub(super) fn explain(
     {
         let settings = node.instance.as_ref().and_then(|one| changed.get(one));
         let is_expected = node.has_action() || !rules.mode.is_first_round();
-        let has_other_fingerprint = node.matched == Match::Different;
+        let has_other_fingerprint = node.matched == FingerprintMatch::Different;
         let key = match (settings, dispatcher.reads.cause(&node.address)) {
             (Some(names), _) if has_other_fingerprint => (Cause::Settings, &names[..]),
             (_, Some(Cause::Input)) => continue,

@@ -16,7 +16,7 @@ use crate::plan::graph::node::{Node, ReadStatus, VisitedNode};
 use crate::plan::resource::reads::ReadRequest;
 use crate::providers::old_sdk::equivalent;
 use crate::providers::subject::Subject;
-use crate::records::{LastRead, Load};
+use crate::records::{LastRead, LoadRecords};
 use crate::run::failure::Failure;
 
 /// If a read has revealed a change that Terraform's record did not show, the other records of that

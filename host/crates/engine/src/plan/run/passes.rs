@@ -40,7 +40,7 @@ use crate::plan::order::locations::note_other_accounts;
 use crate::plan::resource::dispatch::invocations::PlannedInvocation;
 use crate::plan::resource::reads::RequiredReads;
 use crate::providers::instances::{PassedInstances, logins, stored};
-use crate::providers::services::Services;
+use crate::providers::services::RunServices;
 use crate::run::failure::Failure;
 
 /// What one pass leaves to the next.
@@ -82,7 +82,7 @@ impl PlanRun<'_> {
             None => PlanMode::of(&self.options).map_err(Failure::of)?,
         };
         self.engine.providers.set_project(self.state.project_id());
-        let services = Services::new(&self.engine.providers, &self.engine.observer);
+        let services = RunServices::new(&self.engine.providers, &self.engine.observer);
         services.pool.load_known_attributes(self.state)?;
         services.pool.set_addresses(also_at::addresses(
             self.state,
@@ -114,7 +114,7 @@ impl PlanRun<'_> {
 async fn plan(
     request: &PlanRun<'_>,
     mode: PlanMode<'_>,
-    services: &Arc<Services>,
+    services: &Arc<RunServices>,
 ) -> Result<Plan, Failure> {
     let mut learned = LearnedFacts::default();
     loop {

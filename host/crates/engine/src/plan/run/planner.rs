@@ -15,14 +15,16 @@ use pravo_model::{Address, Path, Value};
 
 use super::request::PlanRun;
 use crate::bodies::deprecations::warnings;
-use crate::bodies::{Body, Role};
-use crate::diagnostics::{DEFERRED, Failed, Reporter, tolerate};
-use crate::front_end::answers::{self, Answers, MarkedAnswer, UNKNOWN};
+use crate::bodies::{Body, BodyRole};
+use crate::diagnostics::{DEFERRED, DiagnosticReporter, Failed, tolerate};
+use crate::front_end::answers::{self, MarkedAnswer, PendingAnswers, UNKNOWN};
 use crate::front_end::configured_secrets::ConfiguredSecrets;
-use crate::front_end::conversation::{Advanced, Ending, Participant, converse, declared_twice};
+use crate::front_end::conversation::{
+    BatchResult, ConversationEnd, Participant, converse, declared_twice,
+};
 use crate::plan::data::mode::PlanMode;
 use crate::plan::data::scope::EdgesByAddress;
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{HoldReason, NodeId, NodeOutcome};
 use crate::plan::graph::report::PlanReport;
@@ -35,13 +37,13 @@ use crate::plan::resource::interrupted::check_adoption;
 use crate::plan::resource::jobs::{FinishedJob, Job, JobQueue, JobResult};
 use crate::plan::resource::reads::RequiredReads;
 use crate::plan::resource::reuse::DataSourceReuse;
-use crate::providers::functions::Functions;
-use crate::providers::instances::{self, Instances, ProviderInstance, unavailable};
-use crate::providers::services::Services;
+use crate::providers::functions::FunctionCalls;
+use crate::providers::instances::{self, ProviderInstance, ProviderInstances, unavailable};
+use crate::providers::services::RunServices;
 use crate::providers::subject::Subject;
-use crate::records::fingerprint::{Match, plan_key};
+use crate::records::fingerprint::{FingerprintMatch, plan_key};
 use crate::records::input_files::{CurrentFiles, FileLists};
-use crate::records::location::Mismatch;
+use crate::records::location::LocationMismatch;
 use crate::records::renewal::{self, RenewingTypes};
 use crate::run::failure::Failure;
 use crate::run::options::Refresh;
@@ -71,7 +73,7 @@ pub(super) fn restart_if_outdated(reads: &RequiredReads) -> Result<(), AbortedPa
 pub(super) struct Planner<'a> {
     pub(super) draft: DraftPlan<'a>,
     pub(super) dispatcher: Dispatcher<'a>,
-    pub(super) answers: Answers,
+    pub(super) answers: PendingAnswers,
     pub(super) moves: DeclaredMoves,
     /// The state's key for fingerprints.
     pub(super) key: [u8; 32],
@@ -192,13 +194,13 @@ impl<'a> Planner<'a> {
     pub(super) fn new(
         request: &'a PlanRun<'a>,
         mode: PlanMode<'a>,
-        services: &Arc<Services>,
+        services: &Arc<RunServices>,
         settings: EngineSettings,
         reads: RequiredReads,
     ) -> Result<Self, Failure> {
         let key = request.state.key();
         let draft = DraftPlan::new(request.state)?;
-        let instances = Instances::new(request.state)?;
+        let instances = ProviderInstances::new(request.state)?;
         let dispatcher = Dispatcher {
             rules: PlanRules {
                 options: &request.options,
@@ -234,7 +236,7 @@ impl<'a> Planner<'a> {
             ),
         };
 
-        let answers = Answers::new(Functions::new(plan_key(&key), &[]));
+        let answers = PendingAnswers::new(FunctionCalls::new(plan_key(&key), &[]));
         let renewing = renewal::observed(request.state)?;
         Ok(Self {
             draft,
@@ -258,22 +260,22 @@ impl<'a> Planner<'a> {
     pub(super) async fn run(
         &mut self,
         specification: &mut dyn Conversation,
-        ahead: Option<Advanced>,
+        ahead: Option<BatchResult>,
     ) -> Result<(), AbortedPass> {
         match converse(specification, self, ahead).await? {
-            Ending::Invalid(errors) => {
+            ConversationEnd::Invalid(errors) => {
                 // What is held back may be the cause, since its values are unknown.
                 let report = &mut self.draft.report;
                 report.errors.append(&mut report.blocked);
                 report.errors.extend(errors);
             }
-            Ending::Complete
+            ConversationEnd::Complete
                 if self
                     .draft
                     .graph
                     .iter()
                     .all(|(_, node)| node.outcome.is_some() || !node.is_declared) => {}
-            Ending::Complete | Ending::Stuck => {
+            ConversationEnd::Complete | ConversationEnd::Stuck => {
                 self.draft.report.check()?;
 
                 // The graph lacks the waits within the evaluation, which may be part of the cycle.
@@ -346,7 +348,7 @@ impl<'a> Planner<'a> {
             secrets.add_instance(providers, &instance);
         }
         if let Ok(schema) = providers.schema(&instance.binding.package) {
-            let reporter = Reporter::new(&instance.address);
+            let reporter = DiagnosticReporter::new(&instance.address);
             self.draft.report.warnings.extend(warnings(
                 &reporter,
                 &format!("the provider {}", instance.binding.package),
@@ -406,7 +408,7 @@ impl<'a> Planner<'a> {
             )
             .at(body.span, ""));
         };
-        let subject = if body.role == Role::Action {
+        let subject = if body.role == BodyRole::Action {
             Subject::of_action(&self.dispatcher.pool, &provider.binding, &body)?
         } else {
             self.type_of(&body, &provider)?
@@ -414,7 +416,7 @@ impl<'a> Planner<'a> {
         if subject.deprecates() {
             let name = format!("the type {}", body.type_name);
             self.draft.report.warnings.extend(warnings(
-                &Reporter::new(&body.address),
+                &DiagnosticReporter::new(&body.address),
                 &name,
                 &subject.schema().block,
                 &body.config,
@@ -499,10 +501,11 @@ impl<'a> Planner<'a> {
                         copy.filter_map(|at| provider.fingerprints_at(at, pool, key, shape, &body)),
                     )
                     .map(|earlier| earlier.with_files(files).compare(recorded));
-                if node.matched == Match::Different
-                    && let Some((_, was_ignored)) = earlier.find(|(found, _)| *found == Match::Same)
+                if node.matched == FingerprintMatch::Different
+                    && let Some((_, was_ignored)) =
+                        earlier.find(|(found, _)| *found == FingerprintMatch::Same)
                 {
-                    node.matched = Match::EarlierFormat;
+                    node.matched = FingerprintMatch::EarlierFormat;
                     ignored = was_ignored;
                 }
             }
@@ -677,7 +680,7 @@ impl<'a> Planner<'a> {
 /// plan. In these cases, the errors become warnings or are moved to `report.displaced`.
 fn outcome_of_failure(
     id: NodeId,
-    role: Role,
+    role: BodyRole,
     diagnostics: &mut Vec<Diagnostic>,
     report: &mut PlanReport,
 ) -> NodeOutcome {
@@ -688,11 +691,11 @@ fn outcome_of_failure(
         deferral.severity = Severity::Warning;
         return NodeOutcome::Blocked(HoldReason::Deferred);
     }
-    if role == Role::Check {
+    if role == BodyRole::Check {
         tolerate(diagnostics);
         return NodeOutcome::Unread;
     }
-    if let Some(mismatch) = diagnostics.last().and_then(Mismatch::of_error) {
+    if let Some(mismatch) = diagnostics.last().and_then(LocationMismatch::of_error) {
         diagnostics.pop();
         report.displaced.push((id, mismatch));
         return NodeOutcome::Blocked(HoldReason::Indefinitely);
@@ -701,7 +704,7 @@ fn outcome_of_failure(
 }
 
 /// Whether a node is a data source that depends on a resource that was not refreshed.
-fn reads_skipped_resource(graph: &Graph, id: NodeId) -> bool {
+fn reads_skipped_resource(graph: &PlanGraph, id: NodeId) -> bool {
     let mut dependencies = graph
         .node(id)
         .dependencies

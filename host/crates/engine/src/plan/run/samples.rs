@@ -19,10 +19,10 @@ use crate::plan::graph::node::{Node, NodeId, ReadStatus};
 use crate::plan::order::locations::looks_missing;
 use crate::plan::order::named_account::other_account;
 use crate::plan::resource::reads::ReadRequest;
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
-use crate::records::fingerprint::Match;
-use crate::records::{LastRead, Load};
+use crate::records::fingerprint::FingerprintMatch;
+use crate::records::{LastRead, LoadRecords};
 use crate::run::failure::Failure;
 
 /// Chooses a sample for each provider instance whose account nothing else confirms, or all its
@@ -106,7 +106,7 @@ fn was_sampled(unread: &[&Node]) -> bool {
         .any(|one| matches!(one.last_read(), Some(LastRead::At(_))))
         && unread
             .iter()
-            .all(|one| !one.is_assumed() || one.matched != Match::Unknown)
+            .all(|one| !one.is_assumed() || one.matched != FingerprintMatch::Unknown)
 }
 
 /// What a record says about the place of its object.
@@ -120,7 +120,7 @@ struct SampleClues {
 
 impl SampleClues {
     /// Looks at the record of the node `id`, to judge how good a sample its object would be.
-    fn of(draft: &DraftPlan<'_>, pool: &Pool, id: NodeId) -> Result<Self, Failure> {
+    fn of(draft: &DraftPlan<'_>, pool: &ProviderPool, id: NodeId) -> Result<Self, Failure> {
         let mut clues = Self {
             id,
             is_global: false,

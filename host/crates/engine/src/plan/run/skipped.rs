@@ -20,10 +20,10 @@ use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{Node, NodeId, NodeOutcome, ReadStatus, RecordWrite};
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::plan::resource::reads::ReadRequest;
-use crate::providers::pool::Slot;
-use crate::providers::services::Services;
+use crate::providers::pool::ProviderSlot;
+use crate::providers::services::RunServices;
 use crate::providers::subject::Subject;
-use crate::records::fingerprint::Match;
+use crate::records::fingerprint::FingerprintMatch;
 use crate::records::{LastRead, Record};
 use crate::run::failure::Failure;
 use crate::run::observer::RunEvent;
@@ -56,7 +56,7 @@ const CHECKS: &[SkipCheck] = &[
 /// from its record. Every node must be decided.
 pub(super) async fn read_where_needed(
     request: &PlanRun<'_>,
-    services: &Services,
+    services: &RunServices,
     planner: &mut Planner<'_>,
     parallelism: usize,
     compared_instances: &HashSet<Address>,
@@ -148,8 +148,8 @@ fn inputs_of_changes(pass: &DecidedPass<'_, '_>) -> Result<Vec<ReadRequest>, Fai
 /// Reads an object and compares it with its record. A failure counts as a difference, because the
 /// next pass then tries again and reports the error.
 async fn is_as_recorded(
-    services: &Services,
-    slot: Option<&Slot>,
+    services: &RunServices,
+    slot: Option<&ProviderSlot>,
     subject: &Subject,
     record: &Record,
 ) -> bool {
@@ -176,7 +176,7 @@ async fn is_as_recorded(
 }
 
 /// Has the apply store that the object of a skipped node was found as recorded.
-fn note_read(node: &mut Node, now: LastRead, services: &Services, lacks_location: bool) {
+fn note_read(node: &mut Node, now: LastRead, services: &RunServices, lacks_location: bool) {
     node.reading = ReadStatus::Read;
     if let Some(NodeOutcome::Visited(visited)) = &mut node.outcome
         && let RecordWrite::Put(record) = &mut visited.write
@@ -185,7 +185,7 @@ fn note_read(node: &mut Node, now: LastRead, services: &Services, lacks_location
     }
 
     // Writing the head also stores the node's fingerprint, so the record has to match the body.
-    let matches_body = node.visited().is_some() || node.matched == Match::EarlierFormat;
+    let matches_body = node.visited().is_some() || node.matched == FingerprintMatch::EarlierFormat;
     if let Some(head) = &mut node.head
         && (matches_body || head.fingerprint == node.fingerprint)
     {

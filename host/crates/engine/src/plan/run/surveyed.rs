@@ -14,15 +14,15 @@ use pravo_model::{Address, Dependencies, Prefixes};
 
 use super::request::PlanRun;
 use crate::bodies::Body;
-use crate::front_end::provider_configs::Needs;
-use crate::front_end::survey::{Found, Known, Survey};
+use crate::front_end::provider_configs::ProviderNeeds;
+use crate::front_end::survey::{Known, Survey, SurveyItem};
 use crate::plan::data::scope::{
     EdgesByAddress, Scope, TargetSelection, names_nothing, scope, with_dependencies,
 };
 use crate::plan::graph::prior::PriorState;
 use crate::plan::resource::decide::PlanRules;
-use crate::providers::services::Services;
-use crate::records::Load;
+use crate::providers::services::RunServices;
+use crate::records::LoadRecords;
 use crate::run::failure::Failure;
 use crate::run::options::Refresh;
 
@@ -44,14 +44,14 @@ impl SpecificationSurvey {
     /// repetition.
     pub(super) async fn read(
         request: &PlanRun<'_>,
-        services: &Services,
+        services: &RunServices,
         purpose: &Purpose,
         specification: &mut Box<dyn Conversation>,
     ) -> Result<SpecificationSurvey, Failure> {
         let mut deciding = HashSet::new();
         loop {
             let mut surveyed = SpecificationSurvey::default();
-            let mut needs = Needs::default();
+            let mut needs = ProviderNeeds::default();
             let mut unread = Vec::new();
             let note = |found| {
                 needs.note(&found, request.options.refresh != Refresh::Off);
@@ -97,10 +97,10 @@ impl SpecificationSurvey {
     }
 
     /// Keeps a provider instance, or a body without its attributes.
-    pub(super) fn add(&mut self, found: Found) {
+    pub(super) fn add(&mut self, found: SurveyItem) {
         match found {
-            Found::Instance(instance) => _ = self.instances.insert(instance.id, instance),
-            Found::Body(mut body) => {
+            SurveyItem::Instance(instance) => _ = self.instances.insert(instance.id, instance),
+            SurveyItem::Body(mut body) => {
                 body.config = pravo_model::Value::Null;
                 self.bodies.insert(body.address.clone(), *body);
             }
@@ -109,9 +109,9 @@ impl SpecificationSurvey {
 
     /// Like [`Self::add`], but keeps the attributes of resources whose types have features, such as
     /// deletion settings.
-    pub(super) fn add_for_destroy(&mut self, providers: &dyn Providers, found: Found) {
+    pub(super) fn add_for_destroy(&mut self, providers: &dyn Providers, found: SurveyItem) {
         match found {
-            Found::Body(body)
+            SurveyItem::Body(body)
                 if self
                     .schema(providers, &body)
                     .is_some_and(|schema| schema.features(&body.type_name).is_some()) =>

@@ -11,7 +11,7 @@ use pravo_model::specification::{Instance, Kind};
 use pravo_model::state::{InstanceRecord, StateView};
 use pravo_model::{Address, Value};
 
-use super::{Instances, stored};
+use super::{ProviderInstances, stored};
 use crate::records::Record;
 use crate::run::failure::Failure;
 
@@ -218,7 +218,7 @@ pub(crate) fn check<'a>(
     }
 }
 
-impl Instances {
+impl ProviderInstances {
     /// Refuses to move the object of `record` to the instance `to`, if that instance has none of
     /// the credentials that the record's own instance was granted. `confirmed` are the addresses of
     /// `--relocate`.

@@ -7,7 +7,7 @@ use pravo_model::provider::{ProviderBinding, Providers};
 use pravo_model::specification::Instance;
 use pravo_model::{Location, Path, Value};
 
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::records::location::{addresses_of, is_reached_by};
 use crate::shape::clear;
 
@@ -22,7 +22,7 @@ pub(super) struct ServerRoute {
 impl ServerRoute {
     /// Finds the route of an instance. Returns `None` unless the instance points to a server with
     /// several confirmed addresses.
-    pub(super) fn of(pool: &Pool, instance: &Instance) -> Option<Self> {
+    pub(super) fn of(pool: &ProviderPool, instance: &Instance) -> Option<Self> {
         let server = pool.server(&instance.address)?;
         let config = lasting_config(instance)?;
         let mut location = pool.providers().location(&instance.binding, &config)?;

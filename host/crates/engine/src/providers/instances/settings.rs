@@ -10,7 +10,7 @@ use pravo_model::{Location, Path, Value};
 
 use super::routes::{self, ServerRoute};
 use super::stored;
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::records::fingerprint::{LoginDigest, digest, provider};
 use crate::records::settings::{Digests, VERSION};
 use crate::shape::Shape;
@@ -36,7 +36,7 @@ struct InstanceSettings {
 impl InstanceSettings {
     /// Gathers the settings of an instance. Nothing in the result depends on the `hidden` parts of
     /// its configuration.
-    fn of(pool: &Pool, instance: &Instance, hidden: &[Path]) -> Self {
+    fn of(pool: &ProviderPool, instance: &Instance, hidden: &[Path]) -> Self {
         let providers = pool.providers();
         let binding = &instance.binding;
         let config = routes::without(instance.config.clone(), hidden);
@@ -69,7 +69,7 @@ impl InstanceSettings {
 /// configuration is still unknown.
 pub(crate) fn fingerprint(
     key: &[u8; 32],
-    pool: &Pool,
+    pool: &ProviderPool,
     instance: &Instance,
 ) -> Result<Option<FingerprintContribution>, ProviderFailure> {
     let providers = pool.providers();
@@ -159,7 +159,7 @@ fn hash_address(key: &[u8; 32], location: &Location) -> [u8; 16] {
 
 /// A digest of each setting that may change the objects, apart from secret ones. `None` if the
 /// configuration is still unknown.
-pub(crate) fn digests(pool: &Pool, instance: &Instance) -> Option<Digests> {
+pub(crate) fn digests(pool: &ProviderPool, instance: &Instance) -> Option<Digests> {
     let providers = pool.providers();
     let package = &instance.binding.package;
     let config = routes::lasting_config(instance)?;

@@ -15,7 +15,7 @@ use super::usage::{
     ObjectFate, TrackedObject, ValueUsage, declares_value, is_positional, without_positions,
 };
 use crate::plan::graph::node::{Node, NodeId};
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 
 /// An object that reads more resources than this does not vouch for any of them. The limit keeps
@@ -43,7 +43,7 @@ struct Handover<'u> {
 pub(super) fn review<'u>(
     usage: &'u ValueUsage<'u>,
     neighbours: &Neighbours<'u>,
-    pool: &Pool,
+    pool: &ProviderPool,
 ) -> Result<Vec<(NodeId, HandoverVerdict)>, StateError> {
     let mut handovers = Vec::new();
     for &value in &usage.records {
@@ -276,7 +276,11 @@ impl<'u> Handover<'u> {
 }
 
 /// Whether the code determines all of a value, so that it is nobody's secret.
-fn is_disposable(usage: &ValueUsage<'_>, node: &Node, pool: &Pool) -> Result<bool, StateError> {
+fn is_disposable(
+    usage: &ValueUsage<'_>,
+    node: &Node,
+    pool: &ProviderPool,
+) -> Result<bool, StateError> {
     let record = usage.load(node)?;
     let subject = record.and_then(|record| Subject::of_record(pool, &record).ok());
     Ok(subject.is_none_or(|subject| subject.is_disposable()))

@@ -11,7 +11,7 @@ use pravo_model::{Address, Segment};
 use super::usage::{
     ObjectFate, TrackedObject, UsedValue, ValueUsage, is_positional, without_positions,
 };
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::node::NodeId;
 
 /// An object needs the record that one node holds at another node, or at the same one.
@@ -115,7 +115,7 @@ impl ValueLinks {
     }
 
     /// Refuses an ambiguity that the other links have not settled.
-    fn refuse_if_open(&mut self, graph: &Graph, mut ambiguity: Ambiguity) {
+    fn refuse_if_open(&mut self, graph: &PlanGraph, mut ambiguity: Ambiguity) {
         ambiguity.places.retain(|to| !self.claimed.contains(to));
         let record = ambiguity.record;
         if let Some(user) = ambiguity.user
@@ -242,7 +242,7 @@ fn pair_by_likeness(
 }
 
 /// Whether the addresses of `record` and `value` differ only in their positions in CUE lists.
-fn has_shifted(graph: &Graph, record: NodeId, value: NodeId) -> bool {
+fn has_shifted(graph: &PlanGraph, record: NodeId, value: NodeId) -> bool {
     let old = graph.node(record);
     let new = graph.node(value);
     let pattern = without_positions(&new.address);
@@ -342,7 +342,7 @@ fn exchanged_user(usage: &ValueUsage<'_>, link: ValueLink<'_>) -> Option<String>
 }
 
 /// A sentence that says which value the user of `link` had, and which it has now.
-fn describe(graph: &Graph, link: ValueLink<'_>) -> String {
+fn describe(graph: &PlanGraph, link: ValueLink<'_>) -> String {
     let user = link.user.address().map_or("An object", Address::as_str);
     let old = graph.node(link.record).stored_address();
     let new = &graph.node(link.to).address;
@@ -355,7 +355,7 @@ fn describe(graph: &Graph, link: ValueLink<'_>) -> String {
 
 /// The error for a record that may belong at any of `places`.
 pub(super) fn undecided(
-    graph: &Graph,
+    graph: &PlanGraph,
     record: NodeId,
     places: &[NodeId],
     reason: String,

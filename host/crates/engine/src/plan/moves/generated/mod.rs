@@ -30,10 +30,10 @@ use self::handover::HandoverVerdict;
 use self::links::ValueLinks;
 use self::neighbours::{GroupMove, Neighbours};
 use self::usage::{ValueUsage, is_positional};
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::NodeId;
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 
 /// The field below its old address at which a value is deleted, if that address is still in use.
 const FORMER: &str = "$former";
@@ -65,7 +65,7 @@ impl GeneratedValues {
     pub(super) fn follow(
         &mut self,
         draft: &mut DraftPlan<'_>,
-        pool: &Pool,
+        pool: &ProviderPool,
         sources: &HashMap<NodeId, NodeId>,
         replaced: &[Address],
     ) -> Result<Vec<RecordMove>, StateError> {
@@ -191,7 +191,7 @@ impl GeneratedValues {
 
 /// Completes `moves`, which lead from the new node to the old, with a move for each record that is
 /// in the way and that nothing wants. The plan then deletes that record.
-fn make_room(graph: &Graph, moves: &BTreeMap<NodeId, NodeId>) -> Vec<RecordMove> {
+fn make_room(graph: &PlanGraph, moves: &BTreeMap<NodeId, NodeId>) -> Vec<RecordMove> {
     let leaving: HashSet<NodeId> = moves.values().copied().collect();
     let mut all = Vec::new();
     for (&new, &record) in moves {
@@ -221,7 +221,7 @@ fn make_room(graph: &Graph, moves: &BTreeMap<NodeId, NodeId>) -> Vec<RecordMove>
 }
 
 /// Where a record goes that must not stay with the body that has it now.
-fn address_for_deletion(graph: &Graph, record: NodeId) -> Address {
+fn address_for_deletion(graph: &PlanGraph, record: NodeId) -> Address {
     let stored = graph.node(record).stored_address();
     if graph.find(stored).is_none() {
         stored.clone()
@@ -237,7 +237,7 @@ pub(crate) fn is_former(address: &Address) -> bool {
 
 /// An address for a record that no body can claim. An apply stores its moves before the first step,
 /// so the value stays out of reach of the new owner even if that apply fails.
-fn unused_address(graph: &Graph, record: NodeId) -> Address {
+fn unused_address(graph: &PlanGraph, record: NodeId) -> Address {
     let former = Segment::Field(FORMER.to_owned());
     let mut address = graph.node(record).stored_address().below(&former);
     while graph.find(&address).is_some() {

@@ -8,12 +8,12 @@ use pravo_model::specification::Kind;
 use pravo_model::state::StateError;
 use pravo_model::{Address, Dependencies, JunctionId, Segment, Value};
 
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::node::{Node, NodeId, NodeOutcome, ReadStatus};
 use crate::plan::graph::prior::PriorState;
-use crate::providers::pool::Pool;
+use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
-use crate::records::{Load, Record};
+use crate::records::{LoadRecords, Record};
 
 /// An object that depends on more values and data sources than this owns none of them. The limit
 /// keeps the work linear.
@@ -78,7 +78,7 @@ impl TrackedObject<'_> {
 
 /// The generated values and the objects of one pass.
 pub(super) struct ValueUsage<'g> {
-    pub(super) graph: &'g Graph,
+    pub(super) graph: &'g PlanGraph,
     prior: &'g PriorState<'g>,
     replaced: HashSet<&'g Address>,
     /// The nodes that give or receive the record of an object in this pass.
@@ -93,9 +93,9 @@ pub(super) struct ValueUsage<'g> {
 impl<'g> ValueUsage<'g> {
     /// Returns `None` if no value can change its owner, which is so in most plans.
     pub(super) fn find(
-        graph: &'g Graph,
+        graph: &'g PlanGraph,
         prior: &'g PriorState<'g>,
-        pool: &Pool,
+        pool: &ProviderPool,
         sources: &HashMap<NodeId, NodeId>,
         replaced: &'g [Address],
     ) -> Result<Option<Self>, StateError> {
@@ -200,7 +200,7 @@ impl<'g> ValueUsage<'g> {
     }
 
     /// Whether the record of `node` holds a generated value, which exists only in the state.
-    fn holds_value(&self, node: &Node, pool: &Pool) -> Result<bool, StateError> {
+    fn holds_value(&self, node: &Node, pool: &ProviderPool) -> Result<bool, StateError> {
         if node.kind != Kind::Resource || node.head.is_none() {
             return Ok(false);
         }
@@ -350,7 +350,7 @@ enum SearchedSide {
 
 /// Follows the dependencies of objects to their generated values.
 struct ValueSearch<'g> {
-    graph: &'g Graph,
+    graph: &'g PlanGraph,
     side: SearchedSide,
     /// The generated values and the data sources, by their addresses on this side.
     candidates: HashMap<&'g Address, NodeId>,
@@ -358,7 +358,7 @@ struct ValueSearch<'g> {
 }
 
 impl<'g> ValueSearch<'g> {
-    fn new(graph: &'g Graph, side: SearchedSide) -> Self {
+    fn new(graph: &'g PlanGraph, side: SearchedSide) -> Self {
         Self {
             graph,
             side,

@@ -11,16 +11,16 @@ use pravo_model::state::Status;
 
 use super::{DispatchResult, Dispatcher};
 use crate::bodies::Body;
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::hold::hold;
 use crate::plan::graph::node::{HoldReason, NodeId, NodeOutcome};
 use crate::plan::graph::recovery::{RecoveredRecord, recover};
 use crate::plan::resource::examine::DeletionJob;
 use crate::plan::resource::jobs::Job;
-use crate::providers::pool::Slot;
+use crate::providers::pool::ProviderSlot;
 use crate::providers::subject::Subject;
-use crate::records::{Load, Record};
+use crate::records::{LoadRecords, Record};
 
 impl Dispatcher<'_> {
     /// Queues the job that plans the deletion of a record, or settles the node at once if the
@@ -178,7 +178,7 @@ impl Dispatcher<'_> {
         &mut self,
         draft: &DraftPlan<'_>,
         record: &Record,
-    ) -> Result<Option<Arc<Slot>>, Diagnostic> {
+    ) -> Result<Option<Arc<ProviderSlot>>, Diagnostic> {
         let Record {
             address,
             instance,
@@ -286,7 +286,7 @@ impl Dispatcher<'_> {
 
     /// Has the plan open the ephemerals that a provider instance is configured with. A destroy has
     /// opened them beforehand.
-    pub(crate) fn need_ephemerals_of(&mut self, graph: &Graph, instance: &Address) {
+    pub(crate) fn need_ephemerals_of(&mut self, graph: &PlanGraph, instance: &Address) {
         if !self.rules.mode.is_destroy()
             && let Some(provider) = self.instances.at(instance)
         {

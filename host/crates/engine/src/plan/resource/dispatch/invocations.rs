@@ -9,7 +9,7 @@ use pravo_model::plan::{Action, Invocation, Reason};
 use pravo_model::specification::Trigger;
 
 use super::Dispatcher;
-use crate::bodies::Role;
+use crate::bodies::BodyRole;
 use crate::plan::data::plan::StepTarget;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::NodeOutcome;
@@ -100,7 +100,7 @@ impl Dispatcher<'_> {
         let id = draft
             .graph
             .find(address)
-            .filter(|id| draft.graph.node(*id).role == Role::Action)
+            .filter(|id| draft.graph.node(*id).role == BodyRole::Action)
             .ok_or_else(no_action)?;
         let Some(NodeOutcome::Action(body)) = &draft.graph.node(id).outcome else {
             return Err(not_ready());

@@ -5,7 +5,7 @@ use crate::bodies::Body;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::NodeId;
 use crate::plan::graph::report::UnlocatedRecord;
-use crate::providers::pool::Slot;
+use crate::providers::pool::ProviderSlot;
 use crate::providers::subject::Subject;
 use crate::records::Record;
 
@@ -20,7 +20,7 @@ impl Dispatcher<'_> {
         id: NodeId,
         record: &mut Record,
         body: Option<&Body>,
-        slot: &Slot,
+        slot: &ProviderSlot,
         relocates: bool,
     ) -> bool {
         let site = self.pool.site(slot);

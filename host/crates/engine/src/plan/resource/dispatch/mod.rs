@@ -26,21 +26,21 @@ use super::late_reads::LateReads;
 use super::reads::RequiredReads;
 use super::reuse::{DataSourceReuse, ReuseReason};
 use super::triggers::ReplaceTriggers;
-use crate::bodies::{Body, Role};
+use crate::bodies::{Body, BodyRole};
 use crate::plan::data::mode::PlanMode;
 use crate::plan::data::reads::Cause;
 use crate::plan::data::scope::Scope;
 use crate::plan::graph::canonical::KnownProviders;
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{HoldReason, Node, NodeId, NodeOutcome, ReadStatus, VisitedNode};
 use crate::plan::moves::declared::not_convertible;
 use crate::proposed::placeholder;
 use crate::providers::calls::ImportKey;
-use crate::providers::instances::{self, Instances, ProviderInstance};
-use crate::providers::pool::{Pool, Slot};
+use crate::providers::instances::{self, ProviderInstance, ProviderInstances};
+use crate::providers::pool::{ProviderPool, ProviderSlot};
 use crate::providers::subject::Subject;
-use crate::records::fingerprint::Match;
+use crate::records::fingerprint::FingerprintMatch;
 use crate::records::{LastRead, Record, recorded_marks};
 use crate::run::options::Refresh;
 use crate::run::shell::Provisioning;
@@ -57,10 +57,10 @@ pub(crate) struct Dispatcher<'a> {
     pub(crate) is_applied_at_once: bool,
     /// The addresses of `--replace`.
     pub(crate) to_replace: HashSet<&'a Address>,
-    pub(crate) pool: Arc<Pool>,
+    pub(crate) pool: Arc<ProviderPool>,
     /// The state's key for fingerprints.
     pub(crate) key: [u8; 32],
-    pub(crate) instances: Instances,
+    pub(crate) instances: ProviderInstances,
     /// The only part that is kept from one pass to the next.
     pub(crate) reads: RequiredReads,
     pub(crate) reuse: DataSourceReuse,
@@ -141,7 +141,7 @@ impl Dispatcher<'_> {
         }
 
         match body.kind {
-            Kind::Ephemeral if body.role == Role::Action => Ok(Some(NodeOutcome::Action(body))),
+            Kind::Ephemeral if body.role == BodyRole::Action => Ok(Some(NodeOutcome::Action(body))),
             Kind::Ephemeral => self.dispatch_ephemeral(draft, id, body, &provider),
             _ if !self.in_scope(&body.address) && node.head.is_none() => {
                 Ok(Some(NodeOutcome::Absent))
@@ -233,8 +233,8 @@ impl Dispatcher<'_> {
     /// from another login does until the account turns out to be unconfirmed, at the end of the
     /// pass.
     fn accepts_fingerprint(&mut self, node: &Node, provider: &ProviderInstance) -> bool {
-        if node.matched != Match::OtherLogin {
-            return node.matched == Match::EarlierFormat;
+        if node.matched != FingerprintMatch::OtherLogin {
+            return node.matched == FingerprintMatch::EarlierFormat;
         }
         let can_confirm_account = self.rules.options.refresh != Refresh::Off
             && provider.connection(&self.pool).names_account;
@@ -429,11 +429,11 @@ impl Dispatcher<'_> {
     /// body, its provisioners or the provider still need.
     fn slot(
         &mut self,
-        graph: &Graph,
+        graph: &PlanGraph,
         id: NodeId,
         body: &Body,
         provider: &ProviderInstance,
-    ) -> Option<Arc<Slot>> {
+    ) -> Option<Arc<ProviderSlot>> {
         let is_known = provider.instance.config.is_wholly_known();
         let body_waits = body
             .ephemeral
@@ -477,9 +477,11 @@ impl Dispatcher<'_> {
         let subject = provider.subject(&self.pool, &body)?;
         let record = draft.prior.load(node)?;
         // Unless it is pure, a result may describe the caller.
-        let has_other_login = node.matched == Match::OtherLogin;
-        let same = matches!(node.matched, Match::Same | Match::EarlierFormat)
-            || has_other_login && is_determined;
+        let has_other_login = node.matched == FingerprintMatch::OtherLogin;
+        let same = matches!(
+            node.matched,
+            FingerprintMatch::Same | FingerprintMatch::EarlierFormat
+        ) || has_other_login && is_determined;
 
         if record.is_some()
             && self.rules.mode.has_planned(&body.address)
@@ -585,7 +587,12 @@ impl Dispatcher<'_> {
 }
 
 /// Whether a change reaches a resource: one of an instance that it uses, or that its provider does.
-fn uses_change(graph: &mut Graph, id: NodeId, body: &Body, provider: &ProviderInstance) -> bool {
+fn uses_change(
+    graph: &mut PlanGraph,
+    id: NodeId,
+    body: &Body,
+    provider: &ProviderInstance,
+) -> bool {
     let node = graph.node(id);
     // Functions such as `try` give an unknown result even for a part that is known.
     if !node.waits.upstream.changes
@@ -604,7 +611,7 @@ fn uses_change(graph: &mut Graph, id: NodeId, body: &Body, provider: &ProviderIn
 }
 
 /// Whether a data source or an ephemeral has to wait for a change.
-fn must_wait(graph: &mut Graph, id: NodeId, body: &Body) -> bool {
+fn must_wait(graph: &mut PlanGraph, id: NodeId, body: &Body) -> bool {
     let deferring = body.relations.deferring.as_ref();
     let upstream = graph.node(id).waits.upstream;
     upstream.defers

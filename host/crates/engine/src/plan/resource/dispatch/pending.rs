@@ -11,12 +11,12 @@ use pravo_model::specification::Instance;
 use pravo_secrets::MIN_LENGTH;
 
 use super::Dispatcher;
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::node::{Node, NodeOutcome};
 
 impl Dispatcher<'_> {
     /// Whether an instance is pending. Its dependencies must be decided.
-    pub(crate) fn is_pending(&mut self, graph: &Graph, instance: &Instance) -> bool {
+    pub(crate) fn is_pending(&mut self, graph: &PlanGraph, instance: &Instance) -> bool {
         // A destroy creates nothing that a configuration could wait for.
         if self.rules.mode.is_destroy() {
             return false;

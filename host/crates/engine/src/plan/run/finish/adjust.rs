@@ -7,7 +7,7 @@ use pravo_model::schema::Relation;
 use pravo_model::state::StateError;
 
 use super::check::CheckedPlan;
-use crate::objects::Side;
+use crate::objects::ObjectSide;
 use crate::plan::checks::{containers, losses, other_projects, overwrites, referrers, suspects};
 use crate::plan::graph::canonical::KnownProviders;
 use crate::plan::graph::draft::DraftPlan;
@@ -171,7 +171,7 @@ fn index_related(
     providers: KnownProviders<'_>,
 ) -> Result<(), StateError> {
     draft.index_deposed(providers)?;
-    let deposed = draft.objects.all(Side::Deposed);
+    let deposed = draft.objects.all(ObjectSide::Deposed);
     let going: Vec<_> = draft.deleted().map(|(old, _)| old).chain(deposed).collect();
     let deletes_server = going.iter().any(|old| old.keys.has(Relation::Serves));
     let is_needed = going.iter().any(|old| old.has_declarations())

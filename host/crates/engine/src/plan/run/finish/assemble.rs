@@ -20,7 +20,7 @@ use crate::plan::order::deposed::FormerDependencies;
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::plan::run::planner::Planner;
 use crate::plan::run::{document, extra_reads};
-use crate::records::fingerprint::{Match, plan_key};
+use crate::records::fingerprint::{FingerprintMatch, plan_key};
 use crate::records::{Head, Record};
 use crate::run::failure::Failure;
 
@@ -278,7 +278,10 @@ fn head_before_change(node: &Node, head: &Head, resolved: Option<&Dependencies>)
     // If the body equals the recorded one, the fingerprint must be cleared, or the change would
     // look done before it is.
     let matches_body = node.fingerprint == head.fingerprint
-        || matches!(node.matched, Match::OtherLogin | Match::EarlierFormat);
+        || matches!(
+            node.matched,
+            FingerprintMatch::OtherLogin | FingerprintMatch::EarlierFormat
+        );
     Head {
         fingerprint: if matches_body { None } else { head.fingerprint },
         dependencies: resolved.unwrap_or(&head.dependencies).clone(),

@@ -9,18 +9,18 @@ use pravo_model::specification::Kind;
 use pravo_model::state::TransactionId;
 
 use crate::plan::data::basis::{Basis, Need, abandoned, instance_digest};
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{Node, NodeId, NodeOutcome, RecordWrite};
 use crate::plan::moves::declared::DeclaredMoves;
 use crate::plan::order::actions::PlannedAction;
 use crate::plan::resource::block_rules::BlockRules;
-use crate::records::fingerprint::Match;
+use crate::records::fingerprint::FingerprintMatch;
 use crate::run::failure::Failure;
 
 /// The objects whose replacement loses nothing and runs nothing.
 pub(super) fn disposable(
-    graph: &Graph,
+    graph: &PlanGraph,
     rules: &BlockRules,
     actions: &[PlannedAction],
 ) -> BTreeSet<Address> {
@@ -151,7 +151,10 @@ fn add_records(
 fn keeps_arguments(node: &Node) -> bool {
     let recorded = node.head.as_ref().and_then(|head| head.fingerprint);
     let is_same = recorded == node.fingerprint
-        || matches!(node.matched, Match::OtherLogin | Match::EarlierFormat);
+        || matches!(
+            node.matched,
+            FingerprintMatch::OtherLogin | FingerprintMatch::EarlierFormat
+        );
     is_only_read(node) && (node.visited().is_none() || is_same)
 }
 

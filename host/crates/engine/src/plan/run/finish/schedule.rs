@@ -9,7 +9,7 @@ use pravo_model::{Address, Dependencies, Segment};
 use super::adjust::{AdjustedPlan, LeftOut};
 use crate::plan::data::plan::{DeletionInstances, Step};
 use crate::plan::data::scope::{EdgesByAddress, dependents};
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::node::NodeId;
 use crate::plan::graph::stored_edges::StoredEdges;
 use crate::plan::moves::declared::DeclaredMoves;
@@ -114,7 +114,7 @@ pub(super) fn schedule(adjusted: AdjustedPlan<'_>) -> Result<ScheduledPlan<'_>, 
 /// The unchanged instances of Terraform's blocks that lie between two changes, with their edges. A
 /// block is evaluated only after all that it depends on, so the later change has no body until the
 /// earlier one is applied. Steps that were ordered without knowing that could wait for each other.
-fn relays(graph: &Graph, actions: &[PlannedAction]) -> Vec<(Address, Dependencies)> {
+fn relays(graph: &PlanGraph, actions: &[PlannedAction]) -> Vec<(Address, Dependencies)> {
     let changed: HashSet<Address> = actions
         .iter()
         .filter(|action| action.deposed.is_none())
@@ -143,7 +143,7 @@ fn relays(graph: &Graph, actions: &[PlannedAction]) -> Vec<(Address, Dependencie
 /// The unchanged nodes that the `actions` depend on or used to depend on, directly or through each
 /// other. Only deletions need them, so the list is empty if there are none.
 fn unchanged_dependencies(
-    graph: &Graph,
+    graph: &PlanGraph,
     moves: &DeclaredMoves,
     actions: &[PlannedAction],
     stored: &HashMap<NodeId, Dependencies>,
@@ -191,7 +191,7 @@ fn unchanged_dependencies(
 
 /// The blocks that lose instances with `create_before_destroy`, each with the changes that depend
 /// on it.
-fn outliving_blocks(graph: &Graph, actions: &[PlannedAction]) -> Vec<OutlivingBlock> {
+fn outliving_blocks(graph: &PlanGraph, actions: &[PlannedAction]) -> Vec<OutlivingBlock> {
     let mut blocks = BTreeMap::<Address, OutlivingBlock>::new();
     for PlannedAction { node, target, .. } in actions {
         let visited = graph.node(*node).visited();
@@ -227,7 +227,7 @@ fn outliving_blocks(graph: &Graph, actions: &[PlannedAction]) -> Vec<OutlivingBl
 /// For each action that has a record, what the record depends on, by current addresses. The
 /// `corrected` edges of a destroy take the place of the stored ones.
 fn stored_edges(
-    graph: &Graph,
+    graph: &PlanGraph,
     moves: &DeclaredMoves,
     corrected: &EdgesByAddress,
     actions: &[PlannedAction],

@@ -8,13 +8,13 @@ use pravo_model::specification::Kind;
 use pravo_model::{Address, Dependencies};
 
 use crate::plan::data::basis::{Basis, Footprint};
-use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::node::Node;
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::plan::resource::late_reads::parent;
 
 pub(super) struct ChangeDependencies<'a> {
-    pub(super) graph: &'a Graph,
+    pub(super) graph: &'a PlanGraph,
     pub(super) dispatcher: &'a Dispatcher<'a>,
 }
 
