@@ -202,13 +202,14 @@ impl FromStr for ContentHash {
             .ok_or_else(error)?;
         let mut hash = [0; 32];
         for (byte, pair) in hash.iter_mut().zip(digits.as_bytes().chunks(2)) {
-            let fits = pair
+            let is_lower_hex = pair
                 .iter()
                 .all(|b| b.is_ascii_digit() || (b'a'..=b'f').contains(b));
-            let pair = std::str::from_utf8(pair)
-                .ok()
-                .filter(|_| fits)
-                .ok_or_else(error)?;
+
+            if !is_lower_hex {
+                return Err(error());
+            }
+            let pair = std::str::from_utf8(pair).map_err(|_| error())?;
             *byte = u8::from_str_radix(pair, 16).map_err(|_| error())?;
         }
         Ok(Self(hash))

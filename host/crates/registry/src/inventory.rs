@@ -158,12 +158,10 @@ impl Inventory {
     /// Whether a pull request has chosen a component, or changed who is said to have signed it.
     pub(crate) fn is_unreviewed(&self, locked: &LockedComponent) -> bool {
         let is_same = |reviewed: &LockedComponent| {
-            (
-                &reviewed.source,
-                reviewed.hash,
-                reviewed.manifest,
-                &reviewed.signer,
-            ) == (&locked.source, locked.hash, locked.manifest, &locked.signer)
+            reviewed.source == locked.source
+                && reviewed.hash == locked.hash
+                && reviewed.manifest == locked.manifest
+                && reviewed.signer == locked.signer
         };
         self.reviewed
             .as_ref()
@@ -223,7 +221,8 @@ impl Inventory {
     /// # Errors
     /// Those of [`Inventory::load`].
     pub fn binary(&self, package: &Package) -> Result<Option<Binary>, Error> {
-        let (wanted, lock) = (Wanted::any(package), self.read_lock()?);
+        let wanted = Wanted::any(package);
+        let lock = self.read_lock()?;
         (self.kind(&wanted, lock.as_ref()) == Kind::Binary)
             .then(|| Binary::load(self, &wanted, lock.as_ref()))
             .transpose()
@@ -240,7 +239,10 @@ impl Inventory {
             read => read?,
         };
         let lock = lock.as_ref();
-        let wanted = Vec::from_iter(wanted.into_iter().map(|one| one.unless_served(lock)));
+        let wanted: Vec<_> = wanted
+            .into_iter()
+            .map(|one| one.unless_served(lock))
+            .collect();
         let load = |kind, wanted: &Wanted| match kind {
             Kind::Component => PinnedComponent::load(self, wanted, lock).map(Artifact::Component),
             Kind::Binary => Binary::load(self, wanted, lock).map(Artifact::Binary),
@@ -261,7 +263,8 @@ impl Inventory {
             });
         }
         for entry in lock.iter().flat_map(|lock| lock.entries()) {
-            let (package, kind) = (entry.package(), entry.kind());
+            let package = entry.package();
+            let kind = entry.kind();
             if is_included(kind) && wanted.iter().all(|wanted| wanted.package != *package) {
                 providers.push(LoadedProvider {
                     package: package.clone(),
@@ -310,10 +313,8 @@ impl PinnedComponent {
         let locked = lock
             .component(&wanted.package)
             .ok_or_else(|| needs_init("it is not in pravo.lock"))?;
-        if let Some(origin) = wanted
-            .origin
-            .as_ref()
-            .filter(|origin| **origin != locked.source)
+        if let Some(origin) = &wanted.origin
+            && *origin != locked.source
         {
             return Err(wanted.source_changed(origin, &locked.source));
         }
@@ -338,7 +339,8 @@ impl PinnedComponent {
                     .ok_or_else(|| not_bundled(&package))
             })
         } else {
-            let (locked, inventory) = (locked.clone(), inventory.clone());
+            let locked = locked.clone();
+            let inventory = inventory.clone();
             Box::new(move || read_component(&locked, &inventory))
         };
         let component = Arc::new(LazyLock::new(verify));
@@ -424,7 +426,8 @@ fn check_bundled(locked: &LockedComponent) -> Result<(), Error> {
 /// Reads and verifies a component. A component file is read from its own path, so that a change is
 /// noticed. All others come from the cache.
 fn read_component(locked: &LockedComponent, inventory: &Inventory) -> Result<Component, Error> {
-    let (package, cache) = (&locked.package, inventory.cache());
+    let package = &locked.package;
+    let cache = inventory.cache();
     let file = locked.source.file(&inventory.root);
     let path = file
         .clone()

@@ -142,7 +142,8 @@ impl Launcher {
     /// Neither a name nor a version can contain anything that is special to the shell. Terraform
     /// shows the first line of the output if it is not a handshake.
     fn script(&self) -> String {
-        let (name, version) = (self.package.short(), &self.version);
+        let name = self.package.short();
+        let version = &self.version;
         format!(
             "#!/bin/sh\n\
              # Written by pravo provider install. pravo.lock pins the provider and what it may do.\n\
@@ -171,7 +172,8 @@ impl Launcher {
     }
 
     fn paths(&self, mirror: &Path, layout: Layout) -> Vec<PathBuf> {
-        let (name, version) = (self.package.name(), &self.version);
+        let name = self.package.name();
+        let version = &self.version;
         let files = PLATFORMS.map(|platform| match layout {
             Layout::Unpacked => format!("{version}/{platform}/{}", self.file_name()),
             Layout::Packed => format!("terraform-provider-{name}_{version}_{platform}.zip"),
@@ -234,7 +236,7 @@ impl Launcher {
         let versions =
             names.filter_map(|name| name.split('_').nth(1).unwrap_or(&name).parse().ok());
         let mut found = Vec::new();
-        for version in BTreeSet::<Version>::from_iter(versions) {
+        for version in versions.collect::<BTreeSet<Version>>() {
             let launcher = self.with_version(version);
             for layout in LAYOUTS {
                 let mut paths = launcher.paths(mirror, layout);
@@ -263,9 +265,9 @@ impl Launcher {
             if !kept.contains(&path) {
                 fs::remove_file(&path).map_err(Error::system("remove", &path))?;
                 // The directories of the platform and the version stay if they have other files.
-                path.ancestors().skip(1).take(2).for_each(|directory| {
+                for directory in path.ancestors().skip(1).take(2) {
                     let _ = fs::remove_dir(directory);
-                });
+                }
             }
         }
         Ok(())
@@ -324,14 +326,15 @@ impl Launcher {
     ) -> Option<String> {
         let real = |path: &Path| path.canonicalize().ok();
         let is_mirror = |path: &PathBuf| real(path).is_some_and(|path| Some(path) == real(mirror));
-        let addresses = Vec::from_iter(&self.addresses);
+        let addresses = self.addresses.iter().collect::<Vec<_>>();
         let file = match CliConfig::read(environment).ok()?.installation {
             Some((file, methods)) => {
                 let mut methods = methods
                     .iter()
                     .filter(|method| method.serves(&addresses, OPENTOFU_HOST));
-                let is_listed = methods.any(|method| {
-                    matches!(&method.location, Location::FilesystemMirror(path) if is_mirror(path))
+                let is_listed = methods.any(|method| match &method.location {
+                    Location::FilesystemMirror(path) => is_mirror(path),
+                    _ => false,
                 });
                 (!is_listed).then(|| file.display().to_string())
             }
@@ -341,7 +344,8 @@ impl Launcher {
                     .then(|| crate::binaries::config::name_for_messages(environment))
             }
         }?;
-        let (name, path) = (self.source(), mirror.strip_prefix(root).unwrap_or(mirror));
+        let name = self.source();
+        let path = mirror.strip_prefix(root).unwrap_or(mirror);
         Some(format!(
             "Terraform and OpenTofu will not look there until provider_installation in {file} has \
              this, and any direct block excludes the provider:\n  \

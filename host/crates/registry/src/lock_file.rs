@@ -111,7 +111,8 @@ impl NamedGrants {
 impl LockedComponent {
     /// The hash of the component in this build of pravo, if the entry is for a bundled provider.
     pub fn bundled_hash(&self) -> Option<ContentHash> {
-        bundled::hash(&self.package).filter(|_| self.source == Origin::Bundled)
+        let hash = bundled::hash(&self.package)?;
+        (self.source == Origin::Bundled).then_some(hash)
     }
 
     /// All that is approved.
@@ -507,14 +508,14 @@ impl LockFile {
             .ok()
             .and_then(|package| self.binary(&package))
             .map(|locked| &locked.source);
-        requirement.sources.extend(address.map(|address| {
-            format!(
+        if let Some(address) = address {
+            requirement.sources.push(format!(
                 "{}{}/{}",
                 ProviderAddress::SCHEME,
                 address.namespace,
                 address.name
-            )
-        }));
+            ));
+        }
         requirement
     }
 
@@ -655,11 +656,9 @@ impl LockFile {
                 ..entry.clone()
             })
             .collect();
-        let (binaries, modules, trees) = (
-            self.binaries().cloned().collect(),
-            self.modules.clone(),
-            self.trees.clone(),
-        );
+        let binaries = self.binaries().cloned().collect();
+        let modules = self.modules.clone();
+        let trees = self.trees.clone();
         let document = Document {
             format: self.format(),
             sync_tfstate: self.sync_tfstate,

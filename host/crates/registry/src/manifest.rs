@@ -135,10 +135,12 @@ impl Manifest {
 
     /// Reads the manifest of a component whose size has already been checked.
     pub(crate) fn extract(component: &[u8]) -> Result<Self, ManifestError> {
-        match Parser::is_component(component) {
-            true => Self::parse(section(component)?),
-            false if Parser::is_core_wasm(component) => Err(ManifestError::Module),
-            false => Err(ManifestError::Foreign),
+        if Parser::is_component(component) {
+            Self::parse(section(component)?)
+        } else if Parser::is_core_wasm(component) {
+            Err(ManifestError::Module)
+        } else {
+            Err(ManifestError::Foreign)
         }
     }
 

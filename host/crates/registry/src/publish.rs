@@ -134,17 +134,23 @@ fn push(
 /// The configuration that the layout prescribes. It needs a time, which is fixed so that the digest
 /// is reproducible.
 fn config(component: &[u8]) -> Result<String, BinaryReaderError> {
-    let (mut imports, mut exports, mut depth) = (Vec::new(), Vec::new(), 0);
+    let mut imports = Vec::new();
+    let mut exports = Vec::new();
+    let mut depth = 0;
     for payload in Parser::new(0).parse_all(component) {
         match payload? {
             Payload::Version { .. } => depth += 1,
             Payload::End(_) => depth -= 1,
-            Payload::ComponentImportSection(section) if depth == 1 => section
-                .into_iter()
-                .try_for_each(|one| one.map(|one| imports.push(one.name.name)))?,
-            Payload::ComponentExportSection(section) if depth == 1 => section
-                .into_iter()
-                .try_for_each(|one| one.map(|one| exports.push(one.name.name)))?,
+            Payload::ComponentImportSection(section) if depth == 1 => {
+                for import in section {
+                    imports.push(import?.name.name);
+                }
+            }
+            Payload::ComponentExportSection(section) if depth == 1 => {
+                for export in section {
+                    exports.push(export?.name.name);
+                }
+            }
             _ => {}
         }
     }

@@ -76,18 +76,18 @@ impl Wanted {
             .map(str::parse)
             .transpose()
             .map_err(name(About::Source))?;
-        let origin = source
-            .filter(|_| address.is_none())
-            .map(|text| text.parse())
-            .transpose()
-            .map_err(name(About::Source))?;
+        let origin = match source {
+            Some(text) if address.is_none() => Some(text.parse().map_err(name(About::Source))?),
+            _ => None,
+        };
         let constraints = requirement
             .versions
             .iter()
             .map(|text| text.parse())
             .collect::<Result<_, _>>()
             .map_err(name(About::Version))?;
-        let (mut allowed, mut behind_gateway) = (None, None);
+        let mut allowed = None;
+        let mut behind_gateway = None;
         // An empty `$allow` may stand for a constraint in a module, and not for an instance. Only
         // the evaluation can tell.
         for text in requirement.allows.iter().filter(|text| !text.is_empty()) {
@@ -107,7 +107,9 @@ impl Wanted {
                     .union(&allow.capabilities.asked()),
             );
         }
-        let allowed = allowed.or_else(|| behind_gateway.is_none().then(Capabilities::default));
+        if allowed.is_none() && behind_gateway.is_none() {
+            allowed = Some(Capabilities::default());
+        }
         Ok(Self {
             package,
             origin,
@@ -137,10 +139,13 @@ impl Wanted {
 
     /// The kind that `$source` implies.
     pub fn kind(&self) -> Option<Kind> {
-        self.origin
-            .as_ref()
-            .map(|_| Kind::Component)
-            .or(self.address.as_ref().map(|_| Kind::Binary))
+        if self.origin.is_some() {
+            Some(Kind::Component)
+        } else if self.address.is_some() {
+            Some(Kind::Binary)
+        } else {
+            None
+        }
     }
 
     pub fn fits(&self, version: &Version) -> bool {

@@ -29,8 +29,10 @@ pub struct LooseVersion {
 impl LooseVersion {
     /// Also returns the number of parts that were written.
     pub(crate) fn parse(text: &str) -> Option<(Self, usize)> {
-        let text =
-            Some(text.strip_prefix('v').unwrap_or(text)).filter(|text| text.len() <= MAX_LENGTH)?;
+        let text = text.strip_prefix('v').unwrap_or(text);
+        if text.len() > MAX_LENGTH {
+            return None;
+        }
         let (numbers, suffix) = text.split_at(text.find(['-', '+']).unwrap_or(text.len()));
         let mut numbers: Vec<u64> = numbers
             .split('.')
@@ -42,8 +44,8 @@ impl LooseVersion {
             .map_or(Some(Prerelease::EMPTY), prerelease)?;
         let parts = numbers.len();
         numbers.resize(parts.max(3), 0);
-        let text = Vec::from_iter(numbers.iter().map(u64::to_string)).join(".")
-            + suffix.trim_end_matches('+');
+        let digits: Vec<_> = numbers.iter().map(u64::to_string).collect();
+        let text = digits.join(".") + suffix.trim_end_matches('+');
         Some((
             Self::new(numbers, pre, BuildMetadata::new(build).ok()?, text),
             parts,
@@ -87,7 +89,8 @@ fn prerelease(text: &str) -> Option<Prerelease> {
         part.parse::<u64>()
             .map_or_else(|_| part.to_owned(), |number| number.to_string())
     };
-    Prerelease::new(&Vec::from_iter(text.split('.').map(normal)).join("."))
+    let parts: Vec<_> = text.split('.').map(normal).collect();
+    Prerelease::new(&parts.join("."))
         .ok()
         .filter(|pre| !pre.is_empty())
 }

@@ -95,9 +95,10 @@ impl FromStr for ProviderAddress {
             [namespace, name] => (TERRAFORM_HOST, namespace, name),
             _ => return Err(error()),
         };
-        let host = normal_host(host)
-            .filter(|_| is_label(namespace) && is_label(name))
-            .ok_or_else(error)?;
+        let host = normal_host(host).ok_or_else(error)?;
+        if !is_label(namespace) || !is_label(name) {
+            return Err(error());
+        }
         Ok(Self {
             host,
             namespace: namespace.to_owned(),

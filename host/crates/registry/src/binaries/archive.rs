@@ -54,14 +54,12 @@ pub(crate) fn unpack(archive: &File, from: &str, directory: &Path) -> Result<()>
 /// as they are stored.
 pub(crate) fn hash_entries(archive: &File, from: &str) -> Result<PackageHash> {
     let hash = || -> io::Result<_> {
-        let (mut archive, mut digests) =
-            (ZipArchive::new(BufReader::new(archive))?, BTreeMap::new());
+        let mut archive = ZipArchive::new(BufReader::new(archive))?;
+        let mut digests = BTreeMap::new();
         for index in 0..archive.len() {
             let entry = archive.by_index(index)?;
-            let (name, size) = (
-                entry.name()?.into_owned(),
-                if entry.is_dir() { 0 } else { entry.size() },
-            );
+            let name = entry.name()?.into_owned();
+            let size = if entry.is_dir() { 0 } else { entry.size() };
             digests.insert(name, ContentHash::of_stream(entry.take(size))?);
         }
         Ok(PackageHash::of_files(&digests))
@@ -82,12 +80,12 @@ fn extract(archive: &File, directory: &Path) -> io::Result<()> {
     let mut remaining = MAX_BYTES;
     for index in 0..archive.len() {
         let entry = archive.by_index(index)?;
-        let (name, size) = (entry.name()?.into_owned(), entry.size());
-        if entry.is_symlink()
-            || !Path::new(&name)
-                .components()
-                .all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
-        {
+        let name = entry.name()?.into_owned();
+        let size = entry.size();
+        let stays_inside = Path::new(&name)
+            .components()
+            .all(|part| matches!(part, Component::Normal(_) | Component::CurDir));
+        if entry.is_symlink() || !stays_inside {
             return Err(io::Error::other(format!(
                 "{name:?} is a link, or points outside the archive"
             )));
@@ -107,7 +105,8 @@ fn extract(archive: &File, directory: &Path) -> io::Result<()> {
         let is_executable =
             name.contains(PREFIX) || entry.unix_mode().is_some_and(|mode| mode & 0o111 != 0);
         // Reading past the declared size makes the reader check the CRC.
-        if write(entry.take(size + 1), &directory.join(&name), is_executable)? != size {
+        let written = write(entry.take(size + 1), &directory.join(&name), is_executable)?;
+        if written != size {
             return Err(io::Error::other(format!(
                 "{name:?} does not have its declared size"
             )));
@@ -117,7 +116,9 @@ fn extract(archive: &File, directory: &Path) -> io::Result<()> {
 }
 
 fn write(mut contents: impl Read, path: &Path, is_executable: bool) -> io::Result<u64> {
-    path.parent().map(fs::create_dir_all).transpose()?;
+    if let Some(parent) = path.parent() {
+        fs::create_dir_all(parent)?;
+    }
     let file = File::options()
         .write(true)
         .create_new(true)

@@ -111,18 +111,15 @@ impl Listing {
     /// The `h1:` hash. Reads every file.
     pub fn hash(&self) -> Result<PackageHash> {
         tracing::debug!(directory = %self.directory.display(), "hashing a provider package");
-        let digest = |name: &String| {
+        let mut digests = BTreeMap::new();
+        for name in self.files.keys() {
             let path = self.directory.join(name);
-            Ok((
-                name.clone(),
-                File::open(&path)
-                    .and_then(ContentHash::of_stream)
-                    .map_err(BinaryError::system("read", &path))?,
-            ))
-        };
-        Ok(PackageHash::of_files(
-            &self.files.keys().map(digest).collect::<Result<_>>()?,
-        ))
+            let digest = File::open(&path)
+                .and_then(ContentHash::of_stream)
+                .map_err(BinaryError::system("read", &path))?;
+            digests.insert(name.clone(), digest);
+        }
+        Ok(PackageHash::of_files(&digests))
     }
 
     /// Changes whenever a file is added, removed, replaced or written to, provided that the listing
@@ -176,7 +173,9 @@ pub(crate) fn stamp(file: &Metadata) -> String {
 }
 
 fn list(directory: &Path) -> io::Result<BTreeMap<String, Metadata>> {
-    let (mut files, mut pending, mut count) = (BTreeMap::new(), vec![String::new()], 0);
+    let mut files = BTreeMap::new();
+    let mut pending = vec![String::new()];
+    let mut count = 0;
     while let Some(prefix) = pending.pop() {
         for entry in fs::read_dir(directory.join(&prefix))? {
             let entry = entry?;
@@ -194,7 +193,7 @@ fn list(directory: &Path) -> io::Result<BTreeMap<String, Metadata>> {
             {
                 Some(name) if metadata.is_dir() => pending.push(format!("{prefix}{name}/")),
                 Some(name) if metadata.is_file() => {
-                    _ = files.insert(format!("{prefix}{name}"), metadata)
+                    files.insert(format!("{prefix}{name}"), metadata);
                 }
                 _ => {
                     return Err(io::Error::other(format!(

@@ -98,7 +98,8 @@ impl Binary {
         wanted: &Wanted,
         lock: Option<&LockFile>,
     ) -> Result<Self, Error> {
-        let (root, package) = (&inventory.root, &wanted.package);
+        let root = &inventory.root;
+        let package = &wanted.package;
         let needs_init = |reason: &str| Error::not_initialised(package, reason);
         let receipt =
             Receipt::find(inventory, package).ok_or_else(|| needs_init("it is not installed"))?;
@@ -107,16 +108,16 @@ impl Binary {
             .or_else(|| lock?.binary(package))
             .ok_or_else(|| needs_init("it is not in pravo.lock"))?
             .clone();
-        if let Some(address) = wanted
-            .address
-            .as_ref()
-            .filter(|address| !address.matches(&locked.source))
+        if let Some(address) = &wanted.address
+            && !address.matches(&locked.source)
         {
             return Err(wanted.source_changed(address, &locked.source));
         }
-        let (directory, store) = (root.join(&receipt.directory), Store::new(inventory, None));
+        let directory = root.join(&receipt.directory);
+        let store = Store::new(inventory, None);
+        let installed_override = receipt.overridden().is_some().then_some(&directory);
         if CliConfig::read(&inventory.environment)?.override_of(&locked.source)
-            != receipt.overridden().and(Some(&directory))
+            != installed_override
         {
             return Err(needs_init("its entry in dev_overrides has changed"));
         }

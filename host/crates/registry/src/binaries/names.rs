@@ -42,10 +42,12 @@ impl Names {
             .address
             .as_ref()
             .map_or(wanted.package.host().is_some(), |source| source.has_host());
-        Ok(Self {
-            alias: address.terraform_alias().filter(|_| !has_host),
-            address,
-        })
+        let alias = if has_host {
+            None
+        } else {
+            address.terraform_alias()
+        };
+        Ok(Self { address, alias })
     }
 
     /// The address, then its alias.

@@ -28,8 +28,11 @@ fn directory(inventory: &Inventory, package: &Package) -> PathBuf {
 
 /// A pull request may have committed that directory, so it has none.
 pub(super) fn receipt(inventory: &Inventory, package: &Package) -> Option<Receipt> {
-    Receipt::read_file(&directory(inventory, package).join(RECEIPT))
-        .filter(|receipt| !inventory.is_pull_request() && receipt.overridden().is_none())
+    let receipt = Receipt::read_file(&directory(inventory, package).join(RECEIPT))?;
+    if inventory.is_pull_request() || receipt.overridden().is_some() {
+        return None;
+    }
+    Some(receipt)
 }
 
 impl Inventory {
@@ -45,9 +48,10 @@ impl Inventory {
             let Ok(Some(binary)) = self.binary(package) else {
                 continue;
             };
-            let (Some(hash), place) = (binary.hash, directory(self, package)) else {
+            let Some(hash) = binary.hash else {
                 continue;
             };
+            let place = directory(self, package);
             fs::create_dir_all(&place).map_err(Error::system("create", &place))?;
             let mut found = binary.directory.clone();
             if binary.store.holds(&found) {
@@ -66,7 +70,8 @@ impl Inventory {
                 directory: found.strip_prefix(&self.root).unwrap_or(&found).to_owned(),
                 contents: Contents::Release(hash),
             };
-            let (path, bytes) = (place.join(RECEIPT), serde_json::to_vec(&receipt));
+            let path = place.join(RECEIPT);
+            let bytes = serde_json::to_vec(&receipt);
             let bytes = bytes.map_err(|error| Error::system("encode", &path)(error.into()))?;
             files::replace(&path, &bytes)?;
         }

@@ -42,36 +42,33 @@ struct Types {
 
 pub(crate) fn encode(mut schema: ProviderSchema) -> Result<Vec<u8>, rmp_serde::encode::Error> {
     let mut blocks = Vec::new();
-    let mut append = |(name, schema): (String, ResourceSchema)| {
-        rmp_serde::to_vec(&schema).map(|plain| {
-            let start = blocks.len();
-            blocks.extend(lz4_flex::block::compress(&plain));
-            Entry {
-                name,
-                block: start..blocks.len(),
-                size: plain.len(),
-                decoded: OnceLock::new(),
-            }
-        })
-    };
-    let [resources, data_sources, ephemerals] = [
-        &mut schema.resources,
-        &mut schema.data_sources,
-        &mut schema.ephemerals,
-    ]
-    .map(|types| {
-        std::mem::take(types)
-            .into_iter()
-            .map(&mut append)
-            .collect::<Result<Vec<_>, _>>()
-    });
     let index = Index {
-        resources: resources?,
-        data_sources: data_sources?,
-        ephemerals: ephemerals?,
+        resources: append_types(std::mem::take(&mut schema.resources), &mut blocks)?,
+        data_sources: append_types(std::mem::take(&mut schema.data_sources), &mut blocks)?,
+        ephemerals: append_types(std::mem::take(&mut schema.ephemerals), &mut blocks)?,
     };
     let body = [rmp_serde::to_vec(&(schema, index))?, blocks].concat();
     Ok([MAGIC, blake3::hash(&body).as_bytes(), &body].concat())
+}
+
+/// Compresses each type to the end of `blocks`, and returns the index entries for those types.
+fn append_types(
+    types: impl IntoIterator<Item = (String, ResourceSchema)>,
+    blocks: &mut Vec<u8>,
+) -> Result<Vec<Entry>, rmp_serde::encode::Error> {
+    let mut entries = Vec::new();
+    for (name, schema) in types {
+        let plain = rmp_serde::to_vec(&schema)?;
+        let start = blocks.len();
+        blocks.extend(lz4_flex::block::compress(&plain));
+        entries.push(Entry {
+            name,
+            block: start..blocks.len(),
+            size: plain.len(),
+            decoded: OnceLock::new(),
+        });
+    }
+    Ok(entries)
 }
 
 pub(crate) fn decode(file: &[u8]) -> Option<ProviderSchema> {

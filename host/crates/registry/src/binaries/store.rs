@@ -243,6 +243,8 @@ fn read_note(path: &Path) -> Option<PackageHash> {
 }
 
 fn write_note(path: &Path, hash: PackageHash) -> io::Result<()> {
-    path.parent().map(files::private_directory).transpose()?;
+    if let Some(parent) = path.parent() {
+        files::private_directory(parent)?;
+    }
     pravo_files::replace(path, hash.to_string().as_bytes())
 }

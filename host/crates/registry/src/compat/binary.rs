@@ -46,10 +46,8 @@ pub fn partition(
     lock: &Lock,
     options: &Options,
 ) -> Result<(Vec<Requirement>, Vec<Requirement>), Error> {
-    let (context, mut components) = (
-        options.context(Some(lock), &Environment::default()),
-        Vec::new(),
-    );
+    let context = options.context(Some(lock), &Environment::default());
+    let mut components = Vec::new();
     for wanted in wanted(requirements)? {
         if context.kind(&wanted)? == Kind::Component {
             components.push(wanted.package.to_string());

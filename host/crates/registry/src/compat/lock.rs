@@ -37,22 +37,16 @@ impl Source {
 
     /// This enum cannot grow, so it fails for any source that is added later.
     pub(super) fn of(origin: &Origin) -> Result<Self, NameError> {
-        let file = if let Origin::File(path) = origin {
-            Some(Self::File(path.clone()))
-        } else {
-            None
-        };
-        let same = [Self::Bundled, Self::Directory]
-            .into_iter()
-            .chain(file)
-            .find(|source| source.origin() == *origin);
-        same.ok_or_else(|| {
-            NameError::new(
+        match origin {
+            Origin::Bundled => Ok(Self::Bundled),
+            Origin::Directory => Ok(Self::Directory),
+            Origin::File(path) => Ok(Self::File(path.clone())),
+            Origin::Oci(_) => Err(NameError::new(
                 "source",
                 &origin.to_string(),
                 "pravo_registry::Source cannot represent it",
-            )
-        })
+            )),
+        }
     }
 }
 

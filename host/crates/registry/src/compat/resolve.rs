@@ -96,12 +96,9 @@ pub fn resolve(
             about: About::Source,
             error,
         };
-        wanted
-            .origin
-            .as_ref()
-            .map(Source::of)
-            .transpose()
-            .map_err(unsupported)?;
+        if let Some(origin) = &wanted.origin {
+            Source::of(origin).map_err(unsupported)?;
+        }
         let provider = resolve_one(&context, wanted, &ComponentInstaller::new(&context, wanted))?;
         let Artifact::Component(verified) = provider.artifact else {
             return Err(unknown());
@@ -133,12 +130,12 @@ pub fn store(resolved: &[Resolved], root: &Path) -> Result<Lock, Error> {
 /// # Errors
 /// Those of [`store`].
 pub fn store_components(resolved: &[Resolved], root: &Path) -> Result<Lock, Error> {
-    resolved
-        .iter()
-        .try_for_each(|one| Error::require_approval(&one.locked.package, one.unapproved()))?;
-    resolved.iter().try_for_each(|one| {
-        Cache::new(root).store_component(one.locked.hash, one.component.bytes())
-    })?;
+    for one in resolved {
+        Error::require_approval(&one.locked.package, one.unapproved())?;
+    }
+    for one in resolved {
+        Cache::new(root).store_component(one.locked.hash, one.component.bytes())?;
+    }
     let mut lock = Lock::new(resolved.iter().map(|one| one.locked.clone()));
     // A lock file that cannot be read has no pins to keep.
     lock.file = lock

@@ -12,27 +12,38 @@ pub(super) enum Challenge {
     },
 }
 
+/// One challenge of the header, with its scheme and the names of its parameters in lower case.
+struct RawChallenge {
+    scheme: String,
+    parameters: Vec<(String, String)>,
+}
+
 impl Challenge {
     /// Finds a challenge among the values of the header, and prefers tokens.
     pub fn find<'h>(headers: impl Iterator<Item = &'h str>) -> Option<Self> {
-        let mut challenges: Vec<(String, Vec<(String, String)>)> = Vec::new();
+        let mut challenges: Vec<RawChallenge> = Vec::new();
         for item in headers.flat_map(items) {
             // An item is `NAME=VALUE`, `SCHEME NAME=VALUE` or `SCHEME`.
-            let (names, value) = item
-                .split_once('=')
-                .map_or((item.as_str(), None), |(names, value)| {
-                    (names, Some(value.trim().to_owned()))
-                });
+            let (names, value) = match item.split_once('=') {
+                Some((names, value)) => (names, Some(value.trim().to_owned())),
+                None => (item.as_str(), None),
+            };
             let mut names = names.split_whitespace().map(str::to_ascii_lowercase);
             let parameter = value.and_then(|value| Some((names.next_back()?, value)));
-            challenges.extend(names.next().map(|scheme| (scheme, Vec::new())));
-            challenges.last_mut()?.1.extend(parameter);
+            if let Some(scheme) = names.next() {
+                challenges.push(RawChallenge {
+                    scheme,
+                    parameters: Vec::new(),
+                });
+            }
+            challenges.last_mut()?.parameters.extend(parameter);
         }
+
         let parameters = |wanted: &str| {
             challenges
                 .iter()
-                .find(|(scheme, _)| scheme == wanted)
-                .map(|(_, parameters)| parameters)
+                .find(|challenge| challenge.scheme == wanted)
+                .map(|challenge| &challenge.parameters)
         };
         let bearer = parameters("bearer").and_then(|parameters| {
             let get = |wanted: &str| {
@@ -58,7 +69,9 @@ impl Challenge {
 
 /// Splits a header at the commas outside of quotes, and removes the quotes.
 fn items(header: &str) -> Vec<String> {
-    let (mut items, mut item, mut is_quoted) = (Vec::new(), String::new(), false);
+    let mut items = Vec::new();
+    let mut item = String::new();
+    let mut is_quoted = false;
     let mut characters = header.chars();
     while let Some(character) = characters.next() {
         match character {

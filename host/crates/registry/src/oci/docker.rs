@@ -286,14 +286,16 @@ fn ask_helper(
     }
     let HelperOutput { username, secret } = serde_json::from_slice(&output)
         .map_err(|_| format!("{program} did not print JSON with Username and Secret"))?;
-    Ok(match username.as_str() {
-        _ if secret.is_empty() => None,
-        "<token>" => Some(Login::RefreshToken(secret)),
-        _ => Some(Login::Password {
+    if secret.is_empty() {
+        Ok(None)
+    } else if username == "<token>" {
+        Ok(Some(Login::RefreshToken(secret)))
+    } else {
+        Ok(Some(Login::Password {
             user: username,
             password: secret,
-        }),
-    })
+        }))
+    }
 }
 
 #[cfg(test)]

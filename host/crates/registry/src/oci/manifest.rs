@@ -40,7 +40,8 @@ pub struct Descriptor {
 impl Descriptor {
     /// Describes some bytes.
     pub fn of(media_type: &str, bytes: &[u8]) -> Self {
-        let (digest, size) = (ContentHash::of(bytes), bytes.len() as u64);
+        let digest = ContentHash::of(bytes);
+        let size = bytes.len() as u64;
         Self {
             media_type: media_type.to_owned(),
             digest,

@@ -117,7 +117,9 @@ impl Repository<'_> {
         absent: &[StatusCode],
     ) -> Result<Vec<Page>> {
         let mut url = self.request(Method::GET, path)?.url;
-        let (mut pages, mut seen, mut size) = (Vec::new(), HashSet::new(), 0);
+        let mut pages = Vec::new();
+        let mut seen = HashSet::new();
+        let mut size = 0;
         while seen.insert(url.clone()) && pages.len() < MAX_PAGES && size < MAX_LIST {
             let reply = self.send(
                 Request::new(Method::GET, url, MAX_DOCUMENT).with_header("accept", media_type),
@@ -125,7 +127,8 @@ impl Repository<'_> {
             if pages.is_empty() && absent.contains(&reply.status) {
                 return Ok(pages);
             }
-            let (base, next) = (reply.url.clone(), reply.next_link());
+            let base = reply.url.clone();
+            let next = reply.next_link();
             let body = successful(reply)?;
             size += body.len();
             pages.push(parse(&base, &body)?);
@@ -194,13 +197,14 @@ impl Repository<'_> {
         }
         let mut request = self.request(Method::GET, &format!("blobs/{digest}"))?;
         request.max_bytes = size;
-        let received = match self.send_into(request, &|| {
+        let new_hashing_body = || {
             Ok(Hashing {
                 body: new_body()?,
                 hasher: Sha256::new(),
                 size: 0,
             })
-        }) {
+        };
+        let received = match self.send_into(request, &new_hashing_body) {
             Err(Error::TooLarge { .. }) => {
                 return Err(Error::Corrupt {
                     what,
@@ -209,17 +213,20 @@ impl Repository<'_> {
             }
             reply => successful(reply?)?,
         };
-        match ContentHash(received.hasher.finalize().into()) {
-            _ if received.size != size => Err(Error::Corrupt {
+        if received.size != size {
+            return Err(Error::Corrupt {
                 what,
                 reason: format!("it has {} bytes, the manifest says {size}", received.size),
-            }),
-            found if found != digest => Err(Error::Corrupt {
+            });
+        }
+        let found = ContentHash(received.hasher.finalize().into());
+        if found != digest {
+            return Err(Error::Corrupt {
                 what,
                 reason: format!("its hash is {found}"),
-            }),
-            _ => Ok(received.body),
+            });
         }
+        Ok(received.body)
     }
 }
 

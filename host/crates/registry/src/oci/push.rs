@@ -11,18 +11,16 @@ impl Repository<'_> {
     /// Uploads a blob, unless the repository has it already.
     pub fn push_blob(&self, media_type: &str, bytes: &[u8]) -> Result<Descriptor> {
         let descriptor = Descriptor::of(media_type, bytes);
-        if self
+        let is_present = self
             .send(self.request(Method::HEAD, &format!("blobs/{}", descriptor.digest))?)?
             .status
-            .is_success()
-        {
+            .is_success();
+        if is_present {
             return Ok(descriptor);
         }
         let reply = self.send(self.request(Method::POST, "blobs/uploads/")?)?;
-        let (base, location) = (
-            reply.url.clone(),
-            reply.header("location").next().map(str::to_owned),
-        );
+        let base = reply.url.clone();
+        let location = reply.header("location").next().map(str::to_owned);
         successful(reply)?;
         let mut url = resolve(
             &base,

@@ -307,12 +307,13 @@ impl Repository<'_> {
 
     fn fetch_token(&self, request: &Request) -> Result<String> {
         let body = successful(self.unless_refused(self.client.exchange(request, &in_memory)?)?)?;
-        let token = serde_json::from_slice(&body).ok().and_then(
-            |Token {
-                 token,
-                 access_token,
-             }| token.filter(|token| !token.is_empty()).or(access_token),
-        );
+        let response: Option<Token> = serde_json::from_slice(&body).ok();
+        let token = response.and_then(|response| {
+            response
+                .token
+                .filter(|token| !token.is_empty())
+                .or(response.access_token)
+        });
         token.ok_or_else(|| Error::protocol(&request.url, "its answer has no token"))
     }
 
@@ -328,7 +329,8 @@ impl Repository<'_> {
             {
                 let has_login = self.token.is_some()
                     || matches!(self.client.logins.borrow().get(&self.name), Some(Some(_)));
-                let (url, detail) = (redacted(&reply.url), explanation(body));
+                let url = redacted(&reply.url);
+                let detail = explanation(body);
                 Err(Error::Unauthorized {
                     url,
                     host: host.to_owned(),

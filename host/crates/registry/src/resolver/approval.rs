@@ -50,6 +50,11 @@ pub(super) fn carry_over(
         }
     };
     let is_binary = artifact.as_binary().is_some();
+    let behind_gateway = if is_binary {
+        wanted.behind_gateway.clone()
+    } else {
+        None
+    };
     Ok(ResolvedProvider {
         artifact,
         asked: asked.map_err(|error| Error::Allow {
@@ -59,7 +64,7 @@ pub(super) fn carry_over(
         unused: carrier.unused,
         earlier: carrier.earlier,
         renewed_hosts: carrier.renewed_hosts,
-        behind_gateway: wanted.behind_gateway.clone().filter(|_| is_binary),
+        behind_gateway,
         needs_defaults: is_binary && wanted.allowed.is_some(),
         are_defaults_approved,
         notes: carrier.notes,
@@ -128,7 +133,8 @@ impl Carrier<'_> {
         locked: &mut LockedComponent,
         previous: Option<&LockedComponent>,
     ) -> Result<Capabilities, CapabilityError> {
-        let (written, needs) = (self.wanted.of_component(), locked.needs.clone());
+        let written = self.wanted.of_component();
+        let needs = locked.needs.clone();
         written.check_wildcards(&needs)?;
         let instances = self
             .options
@@ -155,42 +161,9 @@ impl Carrier<'_> {
         self.notes.dedup();
 
         if let Some(previous) = previous {
-            self.earlier = previous.approved.clone();
-            if previous.hash != locked.hash {
-                self.renewed_hosts.net = pins::renewed(&previous.approved, &asked);
-            }
-            // What only the earlier version needed goes with it.
-            let mut before = without(&previous.approved, &without(&previous.needs, &needs));
-            // These come from the operator's environment and the providers' configurations, which
-            // differ between machines.
-            let pins = Vec::from_iter(before.net.extract_if(.., Host::is_pin));
-            let (proxies, clusters) = (
-                std::mem::take(&mut before.proxies),
-                std::mem::take(&mut before.clusters),
-            );
-            let carried = self.carry(&before, &asked, &previous.unapproved(&asked));
-            let has_template = |pin: &Host| {
-                carried
-                    .net
-                    .iter()
-                    .chain(&asked.net)
-                    .any(|template| pin.is_pin_of(template))
-            };
-            let narrower =
-                Vec::from_iter(pins.iter().flat_map(|pin| listed::narrowed(pin, &asked)));
-            let net = pins
-                .into_iter()
-                .chain(narrower)
-                .filter(has_template)
-                .chain(carried.net.clone())
-                .collect();
-            locked.approved = Grants {
-                net,
-                proxies,
-                clusters,
-                ..carried
-            };
+            self.carry_from_component(locked, previous, &asked);
         }
+
         if locked.source == Origin::Bundled {
             // Its needs are approved without asking, unless they were declined before.
             let declined = previous
@@ -208,6 +181,54 @@ impl Carrier<'_> {
                 .unwrap_or_default();
         }
         Ok(asked)
+    }
+
+    /// Sets the approvals of a component's new entry from those of its `previous` entry.
+    fn carry_from_component(
+        &mut self,
+        locked: &mut LockedComponent,
+        previous: &LockedComponent,
+        asked: &Capabilities,
+    ) {
+        self.earlier = previous.approved.clone();
+        if previous.hash != locked.hash {
+            self.renewed_hosts.net = pins::renewed(&previous.approved, asked);
+        }
+
+        // The approvals for what only the earlier version needed are dropped.
+        let mut before = without(&previous.approved, &without(&previous.needs, &locked.needs));
+
+        // Pinned hosts, proxies and clusters come from the operator's environment and the providers'
+        // configurations, which differ between machines. So they do not count as unused.
+        let pins: Vec<_> = before.net.extract_if(.., Host::is_pin).collect();
+        let proxies = std::mem::take(&mut before.proxies);
+        let clusters = std::mem::take(&mut before.clusters);
+        let carried = self.carry(&before, asked, &previous.unapproved(asked));
+
+        // A pinned host stays only as long as a template can lead to it.
+        let has_template = |pin: &Host| {
+            carried
+                .net
+                .iter()
+                .chain(&asked.net)
+                .any(|template| pin.is_pin_of(template))
+        };
+        let narrower: Vec<_> = pins
+            .iter()
+            .flat_map(|pin| listed::narrowed(pin, asked))
+            .collect();
+        let net = pins
+            .into_iter()
+            .chain(narrower)
+            .filter(has_template)
+            .chain(carried.net.clone())
+            .collect();
+        locked.approved = Grants {
+            net,
+            proxies,
+            clusters,
+            ..carried
+        };
     }
 
     /// Returns what the instances ask for without the gateway.
@@ -240,9 +261,10 @@ impl Carrier<'_> {
         self.notes.extend(ignored.map(|host| {
             format!("the credential for {host} is ignored; it needs gateway: true in $allow")
         }));
-        locked.approved = previous
-            .map(|previous| self.carry(&previous.approved, &asked, &previous.unapproved(&asked)))
-            .unwrap_or_default();
+        locked.approved = match previous {
+            Some(previous) => self.carry(&previous.approved, &asked, &previous.unapproved(&asked)),
+            None => Grants::default(),
+        };
         locked.gateway = self.gateway(previous);
         Ok(asked)
     }
@@ -319,7 +341,7 @@ impl Carrier<'_> {
 
 /// The entries of `all` that are not also entries of `others`, whatever those cover.
 fn without(all: &Capabilities, others: &Capabilities) -> Capabilities {
-    let others = Vec::from_iter(others.iter());
+    let others: Vec<_> = others.iter().collect();
     all.iter()
         .filter(|capability| !others.contains(capability))
         .collect()
@@ -352,10 +374,8 @@ fn dropped_credentials(allow: &Allow, needs: &Needs) -> Vec<String> {
         }
         let replaced = replacements.next()?;
         let mut terms = replaced.terms().clone();
-        (terms.credential, terms.extended) = (
-            need.terms().credential.clone(),
-            need.terms().extended.clone(),
-        );
+        terms.credential = need.terms().credential.clone();
+        terms.extended = need.terms().extended.clone();
         let mut others = asked.clone();
         others.net.remove(replaced);
         let advice = others.advice_adding(&pravo_model::capability::to_cue(

@@ -51,24 +51,27 @@ impl<'i> ComponentInstaller<'i> {
         match search.offers(version, &Platform::current()).next() {
             Some(Ok(offer)) => Ok(offer),
             Some(Err(error)) => {
-                let Some((cause, offer)) =
-                    unreachable_registry(&error).and_then(|cause| Some((cause, cached()?)))
-                else {
+                let Some(cause) = unreachable_registry(&error) else {
+                    return Err(error);
+                };
+                let Some(offer) = cached() else {
                     return Err(error);
                 };
                 notes.push(format!("from the cache, because {cause}"));
                 Ok(offer)
             }
             None => {
-                let offer = cached().ok_or_else(|| {
-                    pinned.map_or_else(
-                        || self.not_found(search),
-                        |locked| self.vanished(search, locked),
-                    )
-                })?;
-                notes.extend(search.is_oci().then(|| {
-                    format!("from the cache, because {search} no longer has this version")
-                }));
+                let Some(offer) = cached() else {
+                    return Err(match pinned {
+                        Some(locked) => self.vanished(search, locked),
+                        None => self.not_found(search),
+                    });
+                };
+                if search.is_oci() {
+                    notes.push(format!(
+                        "from the cache, because {search} no longer has this version"
+                    ));
+                }
                 Ok(offer)
             }
         }
@@ -115,7 +118,8 @@ impl<'i> ComponentInstaller<'i> {
         locked: &LockedComponent,
         policy: &Policy<'_>,
     ) -> Option<ComponentOffer> {
-        let (inventory, cache) = (&self.context.inventory, self.context.inventory.cache());
+        let inventory = &self.context.inventory;
+        let cache = self.context.inventory.cache();
         if search.is_single()
             || (search.is_oci() && (policy.is_enforced() || inventory.is_unreviewed(locked)))
         {
@@ -193,7 +197,8 @@ impl<'i> ComponentInstaller<'i> {
         offer: &ComponentOffer,
         expected: Option<&Version>,
     ) -> Result<Manifest, Error> {
-        let (package, from) = (self.wanted.package.clone(), offer.from.clone());
+        let package = self.wanted.package.clone();
+        let from = offer.from.clone();
         let manifest = offer.component.manifest(&package, &from)?;
         // Only a directory's name may differ from the version in its build metadata.
         let is_same = |expected: &Version| {
@@ -241,10 +246,10 @@ impl Installer for ComponentInstaller<'_> {
     }
 
     fn search(&self, is_pinned: bool) -> Result<Search<'_, ComponentOffer>, Error> {
-        let pinned = self
-            .locked
-            .filter(|_| is_pinned)
-            .map(|locked| &locked.source);
+        let pinned = match self.locked {
+            Some(locked) if is_pinned => Some(&locked.source),
+            _ => None,
+        };
         self.context.catalog.components(
             &self.wanted.package,
             self.wanted.origin.as_ref().or(pinned),
@@ -269,26 +274,28 @@ impl Installer for ComponentInstaller<'_> {
         is_pinned: bool,
         notes: &mut Vec<String>,
     ) -> Result<Artifact<VerifiedComponent>, Error> {
-        let (package, pinned) = (&self.wanted.package, self.locked.filter(|_| is_pinned));
+        let package = &self.wanted.package;
+        let pinned = if is_pinned { self.locked } else { None };
         let previous_signer = self
             .context
             .lock
             .component(package)
             .and_then(|previous| previous.signer.as_ref());
         let policy = Policy::new(package, &self.context.options.signatures, previous_signer)?;
-        let offer = self
-            .fetch(search, version, pinned, &policy, notes)
-            .or_else(|error| {
-                let offer = pinned
-                    .filter(|_| !search.is_single())
-                    .and_then(|locked| self.mirrored(locked))
-                    .ok_or(error)?;
+        let offer = match (self.fetch(search, version, pinned, &policy, notes), pinned) {
+            (Ok(offer), _) => offer,
+            (Err(error), Some(locked)) if !search.is_single() => {
+                let offer = self.mirrored(locked).ok_or(error)?;
                 notes.push(format!("from {}, which has the pinned hash", offer.from));
-                Ok::<_, Error>(offer)
-            })?;
+                offer
+            }
+            (Err(error), _) => return Err(error),
+        };
         let hash = offer.component.hash();
         // Nothing in the component is trusted before these two checks.
-        pinned.map_or(Ok(()), |locked| check_pins(&offer, hash, locked))?;
+        if let Some(locked) = pinned {
+            check_pins(&offer, hash, locked)?;
+        }
         let Verdict {
             signer,
             is_approved,
@@ -296,8 +303,13 @@ impl Installer for ComponentInstaller<'_> {
             proof,
         } = self.check_signatures(&offer, &policy, pinned)?;
         notes.extend(note);
-        let Manifest { version, needs, .. } =
-            self.check_identity(&offer, Some(version).filter(|_| !search.is_single()))?;
+        // A single artifact, such as a file, has whichever version it was last built with.
+        let expected = if search.is_single() {
+            None
+        } else {
+            Some(version)
+        };
+        let Manifest { version, needs, .. } = self.check_identity(&offer, expected)?;
         if let Some(moved) = self
             .locked
             .filter(|locked| locked.version == version)
@@ -362,7 +374,8 @@ fn check_pins(
 
 /// The error if the locked repository now has another manifest for the locked version.
 fn moved_tag(offer: &ComponentOffer, entry: &LockedComponent) -> Option<OciError> {
-    let (found, locked) = (offer.manifest.as_ref()?.digest, entry.manifest?);
+    let found = offer.manifest.as_ref()?.digest;
+    let locked = entry.manifest?;
     (found != locked && offer.origin == entry.source).then(|| OciError::MovedTag {
         from: offer.from.clone(),
         found,

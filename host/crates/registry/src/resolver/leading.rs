@@ -49,7 +49,7 @@ impl Context {
         Ok(entries
             .into_iter()
             .filter(|(_, version)| {
-                *version < entry.version() && !was_chosen_later || !wanted.fits(version)
+                (*version < entry.version() && !was_chosen_later) || !wanted.fits(version)
             })
             .map(|(address, _)| {
                 // Another registry may have its own build, which these hashes would rule out.
@@ -99,7 +99,11 @@ impl Resolution {
         if !self.leads_terraform || self.lagging.is_empty() {
             return Ok(Vec::new());
         }
-        let selections = Vec::from_iter(self.lagging.iter().map(|entry| &entry.replacement));
+        let selections: Vec<_> = self
+            .lagging
+            .iter()
+            .map(|entry| &entry.replacement)
+            .collect();
         let text =
             TerraformLock::rewrite(&read_terraform_lock(root)?, &selections).map_err(|reason| {
                 Error::system("read", root.join(TERRAFORM_LOCK))(io::Error::other(reason))

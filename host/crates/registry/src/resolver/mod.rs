@@ -264,8 +264,10 @@ impl Context {
             return Ok(Kind::Binary);
         }
         let has_component = self.catalog.has_component(&wanted.package)?;
+        if wanted.origin.is_some() {
+            return Ok(Kind::Component);
+        }
         Ok(match self.lock.entry(&wanted.package).map(Entry::kind) {
-            _ if wanted.origin.is_some() => Kind::Component,
             Some(locked) if locked == Kind::Component || !self.upgrades(&wanted.package) => locked,
             _ if has_component => Kind::Component,
             _ => Kind::Binary,
@@ -326,33 +328,14 @@ pub(crate) fn resolve_one(
     wanted: &Wanted,
     installer: &impl Installer,
 ) -> Result<ResolvedProvider, Error> {
-    let mut notes = Vec::from_iter(context.stand_in(wanted)?.map(|bundled| bundled.note));
+    let mut notes = Vec::new();
+    if let Some(bundled) = context.stand_in(wanted)? {
+        notes.push(bundled.note);
+    }
+
     let artifact = match installer.development_override(&mut notes)? {
         Some(artifact) => artifact,
-        None => {
-            let update = context.update(wanted)?;
-            let pinned = installer
-                .locked_version()
-                .filter(|_| !context.upgrades(&wanted.package) && update.is_none());
-            let search = installer.search(pinned.is_some())?;
-            let version = match pinned {
-                Some(locked) => version::keep(wanted, locked, &search)?,
-                None => {
-                    let inherited = installer
-                        .inherited_version(&mut notes)
-                        .filter(|_| !context.upgrades(&wanted.package));
-                    let inherited = update.or(inherited);
-                    match inherited
-                        .clone()
-                        .filter(|_| context.is_of_modules(&wanted.package))
-                    {
-                        Some(required) => version::inherit(wanted, &search, required, &mut notes)?,
-                        None => version::choose(wanted, installer, &search, inherited, &mut notes)?,
-                    }
-                }
-            };
-            installer.install(&search, &version, pinned.is_some(), &mut notes)?
-        }
+        None => install_release(context, wanted, installer, &mut notes)?,
     };
     approval::carry_over(
         context,
@@ -361,4 +344,42 @@ pub(crate) fn resolve_one(
         artifact,
         notes,
     )
+}
+
+/// Decides which version of a provider to use, and installs it.
+fn install_release(
+    context: &Context,
+    wanted: &Wanted,
+    installer: &impl Installer,
+    notes: &mut Vec<String>,
+) -> Result<Artifact<VerifiedComponent>, Error> {
+    // The locked version stays, unless it is upgraded or `.terraform.lock.hcl` has changed.
+    let changed_version = context.update(wanted)?;
+    let is_upgrade = context.upgrades(&wanted.package);
+    let pinned = if is_upgrade || changed_version.is_some() {
+        None
+    } else {
+        installer.locked_version()
+    };
+    let search = installer.search(pinned.is_some())?;
+
+    let version = if let Some(locked) = pinned {
+        version::keep(wanted, locked, &search)?
+    } else {
+        // An upgrade ignores the version in Terraform's lock file. The file is read all the same,
+        // because the installer goes on to use its hashes.
+        let in_terraform_lock = installer.inherited_version(notes);
+        let inherited = if is_upgrade {
+            changed_version
+        } else {
+            changed_version.or(in_terraform_lock)
+        };
+        match inherited {
+            Some(required) if context.is_of_modules(&wanted.package) => {
+                version::inherit(wanted, &search, required, notes)?
+            }
+            preferred => version::choose(wanted, installer, &search, preferred, notes)?,
+        }
+    };
+    installer.install(&search, &version, pinned.is_some(), notes)
 }

@@ -10,7 +10,8 @@ use pravo_model::capability::{Capabilities, Capability, Grants, Host};
 /// The `approved` pins of the grants that are no longer `asked` for, on the terms of the grants that
 /// replace those. A pin gets wider only through a grant that the operator has yet to approve.
 pub(super) fn renewed(approved: &Grants, asked: &Capabilities) -> BTreeSet<Host> {
-    let (old, new) = (templates(approved, asked), templates(asked, approved));
+    let old = templates(approved, asked);
+    let new = templates(asked, approved);
     let mut renewed = BTreeSet::new();
     for &earlier in &old {
         // Instances with different grants for one setting must not get each other's hosts.
@@ -24,9 +25,10 @@ pub(super) fn renewed(approved: &Grants, asked: &Capabilities) -> BTreeSet<Host>
             let mut terms = template.terms().clone();
             terms.private |= pin.terms().private;
             terms.plain_http = pin.terms().plain_http && terms.has_credential();
-            renewed.extend(
-                Some(pin.with_terms(terms)).filter(|new| needs_approval || pin.covers(new)),
-            );
+            let new_pin = pin.with_terms(terms);
+            if needs_approval || pin.covers(&new_pin) {
+                renewed.insert(new_pin);
+            }
         }
     }
     renewed
@@ -47,7 +49,9 @@ fn closest<'a>(template: &Host, others: &[&'a Host]) -> Option<&'a Host> {
     };
     let least = candidates().map(|other| distance(template, other)).min()?;
     let mut closest = candidates().filter(|other| distance(template, other) == least);
-    closest.next().filter(|_| closest.next().is_none())
+    let first = closest.next()?;
+    let is_tie = closest.next().is_some();
+    if is_tie { None } else { Some(first) }
 }
 
 /// The attribute or else the variable that names the host, and whether that is for TCP.

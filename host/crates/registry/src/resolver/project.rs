@@ -41,7 +41,8 @@ impl Context {
     /// Decides between a bundled provider and its original, unless `$source`, `pravo.lock` or the
     /// user's options already have.
     pub(super) fn stand_in(&self, wanted: &Wanted) -> Result<Option<StandIn>, Error> {
-        let (package, upgrades) = (&wanted.package, self.upgrades(&wanted.package));
+        let package = &wanted.package;
+        let upgrades = self.upgrades(&wanted.package);
         let is_outdated = self.lock.component(package).is_some() && self.update(wanted)?.is_some();
         let is_decided = self.lock.entry(package).is_some() && !upgrades && !is_outdated;
         let has_other = self
@@ -65,31 +66,29 @@ impl Context {
                 note: format!("the bundled version {version} is not used, because {why}"),
             })
         };
-        Ok(
-            match self
-                .version_of_project(wanted)?
-                .or_else(|| Some(self.lock.binary(package)?.version.clone()))
-            {
-                _ if !wanted.fits(&version) => {
-                    unused(format!("it does not satisfy {}", wanted.constraints()))
-                }
-                // An older version may not understand the records that a newer one has written.
-                Some(used) if used > version => unused(format!("it is older than {used}")),
-                Some(_) if upgrades => None,
-                Some(used) if used < version => unused(format!(
-                    "{TERRAFORM_LOCK} has {used}; pravo init --upgrade {} switches to it",
-                    package.short()
-                )),
-                Some(_) => Some(StandIn {
-                    is_used: true,
-                    note: format!(
-                        "pravo's own build of the version in {TERRAFORM_LOCK}, whose hashes do \
+        let used_so_far = self
+            .version_of_project(wanted)?
+            .or_else(|| Some(self.lock.binary(package)?.version.clone()));
+        Ok(match used_so_far {
+            _ if !wanted.fits(&version) => {
+                unused(format!("it does not satisfy {}", wanted.constraints()))
+            }
+            // An older version may not understand the records that a newer one has written.
+            Some(used) if used > version => unused(format!("it is older than {used}")),
+            Some(_) if upgrades => None,
+            Some(used) if used < version => unused(format!(
+                "{TERRAFORM_LOCK} has {used}; pravo init --upgrade {} switches to it",
+                package.short()
+            )),
+            Some(_) => Some(StandIn {
+                is_used: true,
+                note: format!(
+                    "pravo's own build of the version in {TERRAFORM_LOCK}, whose hashes do \
                          not apply"
-                    ),
-                }),
-                None => None,
-            },
-        )
+                ),
+            }),
+            None => None,
+        })
     }
 
     /// `.terraform/providers`, if Terraform has installed this version there. A pull request may

@@ -72,10 +72,8 @@ impl Resolution {
         mut of_cue: BTreeMap<String, LockedModule>,
         mut of_terraform: Vec<LockedTree>,
     ) {
-        let (mut modules, mut trees) = (
-            self.previous.modules().clone(),
-            self.previous.terraform_modules().to_vec(),
-        );
+        let mut modules = self.previous.modules().clone();
+        let mut trees = self.previous.terraform_modules().to_vec();
         modules.retain(|name, _| !of_cue.contains_key(name));
         trees.retain(|old| {
             of_terraform
@@ -261,11 +259,18 @@ impl ResolvedProvider {
                 ..
             }) => {
                 cache.store_component(locked.hash, component.bytes())?;
-                proof.as_ref().map_or(Ok(()), |proof| proof.store(cache))?;
-                schema.map_or(Ok(()), |schema| cache.store_schema(locked.hash, &schema))
+                if let Some(proof) = proof {
+                    proof.store(cache)?;
+                }
+                if let Some(schema) = schema {
+                    cache.store_schema(locked.hash, &schema)?;
+                }
+                Ok(())
             }
             Artifact::Binary(binary) => {
-                schema.map_or(Ok(()), |schema| binary.store_schema(schema))?;
+                if let Some(schema) = schema {
+                    binary.store_schema(schema)?;
+                }
                 binary.register()
             }
         }

@@ -57,7 +57,9 @@ pub(super) fn signatures(
                 .take(room),
         );
     }
-    if let Some(refusal) = refusal.filter(|_| layers.is_empty()) {
+    if layers.is_empty()
+        && let Some(refusal) = refusal
+    {
         return Err(refusal);
     }
     let fetch = |layer: Descriptor| {

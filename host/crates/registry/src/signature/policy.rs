@@ -123,14 +123,12 @@ impl<'p> Policy<'p> {
         // Otherwise a lock file would become outdated as soon as somebody adds a signature.
         if is_pinned && is_optional {
             let is_unsigned = signatures.is_ok_and(|signatures| signatures.is_empty());
-            return Ok(Verdict::unsigned(
-                if is_unsigned {
-                    NOT_SIGNED
-                } else {
-                    NO_PINNED_SIGNER
-                }
-                .to_owned(),
-            ));
+            let note = if is_unsigned {
+                NOT_SIGNED
+            } else {
+                NO_PINNED_SIGNER
+            };
+            return Ok(Verdict::unsigned(note.to_owned()));
         }
         if is_optional
             && let Err(error) = &signatures
@@ -187,11 +185,11 @@ impl<'p> Policy<'p> {
                 .judge_local(&locked.source.to_string(), locked.source == Origin::Bundled)
                 .map(drop);
         }
-        if locked
-            .signer
-            .as_ref()
-            .map_or(!self.is_enforced(), |signer| self.is_allowed(signer))
-        {
+        let is_accepted = match &locked.signer {
+            Some(signer) => self.is_allowed(signer),
+            None => !self.is_enforced(),
+        };
+        if is_accepted {
             return Ok(());
         }
         let expected = if self.configured.is_empty() {

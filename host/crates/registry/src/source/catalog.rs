@@ -108,7 +108,8 @@ impl Catalog for ConfiguredCatalog {
         terraform: &'s TerraformSetup,
         oci: &'s Client,
     ) -> Result<Search<'s, BinaryOffer>, Error> {
-        let (config, all) = (&terraform.config, names.all().collect::<Vec<_>>());
+        let config = &terraform.config;
+        let all = names.all().collect::<Vec<_>>();
         let open = |location: &Location, addresses: &[&'s ProviderAddress]| {
             Place(
                 addresses
@@ -147,16 +148,18 @@ impl Catalog for ConfiguredCatalog {
             ));
             for method in methods {
                 let is_direct = method.location == Location::Direct;
-                let own = Some(&names.address).filter(|_| {
-                    method.serves(&all, default_host) && !(is_direct && exclusion.is_some())
-                });
+                let serves_own =
+                    method.serves(&all, default_host) && !(is_direct && exclusion.is_some());
+                let own = serves_own.then_some(&names.address);
                 let alias = names
                     .alias
                     .as_ref()
                     .filter(|alias| !is_direct && method.serves(&[alias], default_host));
                 let addresses: Vec<_> = own.into_iter().chain(alias).collect();
                 if !addresses.is_empty() {
-                    search.remark.take_if(|_| is_direct);
+                    if is_direct {
+                        search.remark = None;
+                    }
                     search.places.push(open(&method.location, &addresses));
                 }
             }

@@ -91,7 +91,9 @@ fn versions_in(directory: &Path) -> Result<Vec<(Version, PathBuf)>, Error> {
             .to_str()
             .and_then(|name| Version::parse(name).ok());
         let path = entry.path().join(MIRRORED);
-        if let Some(version) = version.filter(|_| path.is_file()) {
+        if let Some(version) = version
+            && path.is_file()
+        {
             found.push((version, path));
         }
     }

@@ -226,7 +226,8 @@ impl Source<ComponentOffer> for OciComponents<'_> {
         let Some(release) = Release::find(&self.repository, version)? else {
             return Ok(None);
         };
-        let (layer, limit) = (release.component()?, self.inventory.component_limit);
+        let layer = release.component()?;
+        let limit = self.inventory.component_limit;
         if layer.size > limit as u64 {
             let error = ManifestError::TooLarge { size: layer.size };
             return Err(Error::Manifest {

@@ -35,7 +35,10 @@ impl<'s, Offer> Search<'s, Offer> {
 
     /// See [`Source::is_single`].
     pub fn is_single(&self) -> bool {
-        matches!(&self.places[..], [Place(sources)] if sources.iter().all(|source| source.is_single()))
+        match &self.places[..] {
+            [Place(sources)] => sources.iter().all(|source| source.is_single()),
+            _ => false,
+        }
     }
 
     /// See [`Source::is_oci`].
@@ -47,9 +50,12 @@ impl<'s, Offer> Search<'s, Offer> {
     }
 
     pub fn has_provider(&self) -> Result<bool, Error> {
-        self.places.iter().try_fold(false, |found, place| {
-            Ok(found || !place.versions(self.package, |_| true)?.available.is_empty())
-        })
+        for place in &self.places {
+            if !place.versions(self.package, |_| true)?.available.is_empty() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// The versions in all places. A place is asked under a further name only if it has no version
@@ -103,7 +109,8 @@ impl<Offer> Place<'_, Offer> {
         package: &Package,
         is_enough: impl Fn(&Version) -> bool,
     ) -> Result<Versions, Error> {
-        let (mut all, mut failure) = (Versions::default(), None);
+        let mut all = Versions::default();
+        let mut failure = None;
         for source in &self.0 {
             match source.versions() {
                 Ok(versions) => {
@@ -116,9 +123,10 @@ impl<Offer> Place<'_, Offer> {
                 break;
             }
         }
-        failure
-            .filter(|_| all.available.is_empty())
-            .map_or(Ok(all), |error| Err(error.of(package)))
+        match failure {
+            Some(error) if all.available.is_empty() => Err(error.of(package)),
+            _ => Ok(all),
+        }
     }
 
     fn fetch(
@@ -135,7 +143,10 @@ impl<Offer> Place<'_, Offer> {
                 Err(error) => failure = failure.or(Some(error)),
             }
         }
-        failure.map_or(Ok(None), |error| Err(error.of(package)))
+        match failure {
+            Some(error) => Err(error.of(package)),
+            None => Ok(None),
+        }
     }
 }
 

@@ -328,10 +328,10 @@ fn absolute(base: &Url, location: String) -> String {
     let is_relative = ["/", "./", "../"]
         .iter()
         .any(|prefix| location.starts_with(prefix));
-    base.join(&location)
-        .ok()
-        .filter(|_| is_relative)
-        .map_or(location, String::from)
+    if !is_relative {
+        return location;
+    }
+    base.join(&location).map_or(location, String::from)
 }
 
 /// The `content` of `<meta name="terraform-get">`.

@@ -31,15 +31,14 @@ pub struct LockedTree {
 impl LockedTree {
     /// The source with its version, for messages.
     pub fn name(&self) -> String {
-        pravo_model::text::one_line(
-            &self
-                .version
-                .iter()
-                .fold(self.source.clone(), |source, version| {
-                    format!("{source} {version}")
-                }),
-            500,
-        )
+        let name = match &self.version {
+            Some(version) => {
+                let source = &self.source;
+                format!("{source} {version}")
+            }
+            None => self.source.clone(),
+        };
+        pravo_model::text::one_line(&name, 500)
     }
 
     /// Whether both have the same source and version.

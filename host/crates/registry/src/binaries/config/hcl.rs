@@ -92,9 +92,10 @@ pub(super) fn parse(text: &str) -> Result<Vec<Item>, Invalid> {
     if is_json {
         parser.close('}')?;
     }
-    parser
-        .peek()
-        .map_or(Ok(items), |_| Err(parser.expected("the end of the file")))
+    if parser.peek().is_some() {
+        return Err(parser.expected("the end of the file"));
+    }
+    Ok(items)
 }
 
 struct Parser<'t> {
@@ -134,10 +135,11 @@ impl Parser<'_> {
 
     fn eat(&mut self, sign: char) -> bool {
         self.peek();
-        self.rest
-            .strip_prefix(sign)
-            .map(|rest| self.rest = rest)
-            .is_some()
+        let Some(rest) = self.rest.strip_prefix(sign) else {
+            return false;
+        };
+        self.rest = rest;
+        true
     }
 
     fn close(&mut self, sign: char) -> Result<(), Invalid> {
@@ -216,17 +218,16 @@ impl Parser<'_> {
         if self.peek() == Some('"') {
             return self.string();
         }
-        match self.rest.split_at(
-            self.rest
-                .find(|c: char| !c.is_alphanumeric() && !"_-.".contains(c))
-                .unwrap_or(self.rest.len()),
-        ) {
-            ("", _) => Err(self.expected(what)),
-            (word, rest) => {
-                self.rest = rest;
-                Ok(word.to_owned())
-            }
+        let end = self
+            .rest
+            .find(|c: char| !c.is_alphanumeric() && !"_-.".contains(c))
+            .unwrap_or(self.rest.len());
+        let (word, rest) = self.rest.split_at(end);
+        if word.is_empty() {
+            return Err(self.expected(what));
         }
+        self.rest = rest;
+        Ok(word.to_owned())
     }
 
     fn string(&mut self) -> Result<String, Invalid> {

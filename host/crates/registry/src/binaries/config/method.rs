@@ -197,7 +197,8 @@ impl Pattern {
     fn parse(text: &str) -> Option<Self> {
         let label = |part: &str| (part == "*" || is_label(part)).then(|| part.to_owned());
         let mut parts = text.rsplitn(3, '/');
-        let (name, namespace) = (label(parts.next()?)?, label(parts.next()?)?);
+        let name = label(parts.next()?)?;
+        let namespace = label(parts.next()?)?;
         let host = match parts.next() {
             Some(host) => Some(normal_host(host).or_else(|| label(host))?),
             None => None,
@@ -211,10 +212,10 @@ impl Pattern {
 
     fn matches(&self, address: &ProviderAddress, default_host: &str) -> bool {
         let fits = |pattern: &str, part: &str| pattern == "*" || pattern == part;
-        self.host.as_ref().map_or_else(
-            || address.is_default(default_host),
-            |host| fits(host, &address.host),
-        ) && fits(&self.namespace, &address.namespace)
-            && fits(&self.name, &address.name)
+        let host_fits = match &self.host {
+            Some(host) => fits(host, &address.host),
+            None => address.is_default(default_host),
+        };
+        host_fits && fits(&self.namespace, &address.namespace) && fits(&self.name, &address.name)
     }
 }

@@ -54,13 +54,15 @@ impl CliConfig {
     pub fn read(environment: &Environment) -> Result<Self, Error> {
         let mut config = Self::default();
         if let Some((variable, path)) = files::named(environment) {
-            config.missing = (!config
-                .read_file(&environment.working_directory().join(&path), environment)?)
-            .then_some((variable, path));
+            let exists =
+                config.read_file(&environment.working_directory().join(&path), environment)?;
+            if !exists {
+                config.missing = Some((variable, path));
+            }
         } else {
-            files::default(environment)
-                .iter()
-                .try_for_each(|path| config.read_file(path, environment).map(drop))?;
+            for path in files::default(environment) {
+                config.read_file(&path, environment)?;
+            }
             if let Some(path) = files::overruled(environment) {
                 let mut other = Self::default();
                 other.read_file(&path, environment)?;
@@ -76,10 +78,9 @@ impl CliConfig {
             Some((name.to_str()?.strip_prefix("TF_TOKEN_")?, token.to_str()?))
         });
         for (name, token) in tokens.filter(|(_, token)| !token.is_empty()) {
-            config.tokens.extend(
-                normal_host(&name.replace("__", "-").replace('_', "."))
-                    .map(|host| (host, token.trim().to_owned())),
-            );
+            if let Some(host) = normal_host(&name.replace("__", "-").replace('_', ".")) {
+                config.tokens.insert(host, token.trim().to_owned());
+            }
         }
         Ok(config)
     }
@@ -113,20 +114,13 @@ impl CliConfig {
         if self.installation.is_some() {
             self.overruled = other.installation;
         } else {
-            (self.installation, self.overrides) = (other.installation, other.overrides);
+            self.installation = other.installation;
+            self.overrides = other.overrides;
         }
         self.plugin_cache = self.plugin_cache.take().or(other.plugin_cache);
-        self.module_services = other
-            .module_services
-            .into_iter()
-            .chain(std::mem::take(&mut self.module_services))
-            .collect();
-        for (own, more) in [
-            (&mut self.tokens, other.tokens),
-            (&mut self.services, other.services),
-        ] {
-            *own = more.into_iter().chain(std::mem::take(own)).collect();
-        }
+        add_missing(&mut self.module_services, other.module_services);
+        add_missing(&mut self.tokens, other.tokens);
+        add_missing(&mut self.services, other.services);
     }
 
     /// Adds a file, and returns whether it exists.
@@ -182,9 +176,10 @@ impl CliConfig {
                             self.services.insert(host(block)?, url.text()?.to_owned());
                         }
                         let modules = services.get("modules.v1")?.map(Item::text).transpose()?;
-                        self.module_services.extend(
-                            normal_host(&block.key).map(|host| (host, modules.map(str::to_owned))),
-                        );
+                        if let Some(host) = normal_host(&block.key) {
+                            self.module_services
+                                .insert(host, modules.map(str::to_owned));
+                        }
                     }
                 }
                 _ => {}
@@ -223,6 +218,13 @@ impl CliConfig {
     }
 }
 
+/// Adds the entries of `fallback` for the hosts that `own` does not have.
+fn add_missing<T>(own: &mut BTreeMap<String, T>, fallback: BTreeMap<String, T>) {
+    for (host, value) in fallback {
+        own.entry(host).or_insert(value);
+    }
+}
+
 /// Expands `~/`, `$NAME` and `${NAME}`, and makes the path absolute. Variables that are not set
 /// stay as written.
 fn expand(text: &str, environment: &Environment) -> PathBuf {
@@ -240,11 +242,10 @@ fn expand(text: &str, environment: &Environment) -> PathBuf {
             .strip_prefix('{')
             .and_then(|braced| braced.split_once('}'))
             .unwrap_or_else(plain);
-        path.extend(
-            environment
-                .text(name)
-                .map_or(["$", piece], |value| [value, rest]),
-        );
+        match environment.text(name) {
+            Some(value) => path.extend([value, rest]),
+            None => path.extend(["$", piece]),
+        }
     }
     let path = path
         .strip_prefix("~/")

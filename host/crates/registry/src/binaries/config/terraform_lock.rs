@@ -59,7 +59,10 @@ impl Selection {
             None => lines.push(format!("  version = \"{version}\"")),
         }
         if !hashes.is_empty() {
-            let mut listed = Vec::from_iter(hashes.iter().map(|hash| format!("    \"{hash}\",")));
+            let mut listed: Vec<_> = hashes
+                .iter()
+                .map(|hash| format!("    \"{hash}\","))
+                .collect();
             listed.sort();
             lines.push(format!("  hashes = [\n{}\n  ]", listed.join("\n")));
         }

@@ -48,10 +48,12 @@ impl<'i> BinaryInstaller<'i> {
     ) -> Result<Self, Error> {
         let locked = context.lock.binary(&wanted.package);
         let names = Names::of(wanted, locked, &terraform.default_host)?;
-        let receipt = terraform
-            .config
-            .override_of(&names.address)
-            .and_then(|_| Receipt::read(&context.inventory.root, &wanted.package));
+        let is_overridden = terraform.config.override_of(&names.address).is_some();
+        let receipt = if is_overridden {
+            Receipt::read(&context.inventory.root, &wanted.package)
+        } else {
+            None
+        };
         let previous = receipt
             .as_ref()
             .and_then(Receipt::overridden)
@@ -183,7 +185,8 @@ impl<'i> BinaryInstaller<'i> {
         request: &verify::Request<'_>,
         notes: &mut Vec<String>,
     ) -> Result<Option<VerifiedPackage>, Error> {
-        let (context, package) = (self.context, &self.wanted.package);
+        let context = self.context;
+        let package = &self.wanted.package;
         let installed =
             context.installed_by_terraform(package, request.version, &self.names, self.terraform);
         let is_under_alias = || {
@@ -212,21 +215,23 @@ impl<'i> BinaryInstaller<'i> {
     /// have written the receipt.
     fn installed(&self, entry: &LockedBinary) -> Option<Unpacked> {
         let root = &self.context.inventory.root;
-        let receipt = Receipt::find(&self.context.inventory, &entry.package)
-            .filter(|_| !self.context.inventory.is_pull_request());
+        let receipt = Receipt::find(&self.context.inventory, &entry.package)?;
+        if self.context.inventory.is_pull_request() {
+            return None;
+        }
         let Receipt {
             directory,
             contents: Contents::Release(hash),
-        } = receipt?
+        } = receipt
         else {
             return None;
         };
         let store = &self.terraform.store;
-        Some(Unpacked {
+        let package = Unpacked {
             directory: root.join(directory),
             hash,
-        })
-        .filter(|package| store.is_pinned(entry, hash) && store.is_intact(package))
+        };
+        (store.is_pinned(entry, hash) && store.is_intact(&package)).then_some(package)
     }
 
     /// Ensures that a platform has an `h1:` hash, which a package from any source can be checked
@@ -314,7 +319,8 @@ impl Installer for BinaryInstaller<'_> {
     /// What Terraform has installed comes first. If its version is inherited, no other source has
     /// to be asked for versions.
     fn search(&self, is_pinned: bool) -> Result<Search<'_, BinaryOffer>, Error> {
-        let (context, package) = (self.context, &self.wanted.package);
+        let context = self.context;
+        let package = &self.wanted.package;
         let mut search =
             context
                 .catalog
@@ -322,14 +328,19 @@ impl Installer for BinaryInstaller<'_> {
         let version = if is_pinned {
             self.locked_version().cloned()
         } else {
-            context
-                .version_of_project(self.wanted)?
-                .filter(|_| !context.upgrades(package))
+            let version = context.version_of_project(self.wanted)?;
+            if context.upgrades(package) {
+                None
+            } else {
+                version
+            }
         };
         if let Some(installed) = version.and_then(|version| {
             context.installed_by_terraform(package, &version, &self.names, self.terraform)
         }) {
-            search.places.retain(|_| is_pinned);
+            if !is_pinned {
+                search.places.clear();
+            }
             search.places.insert(0, installed);
         }
         Ok(search)
@@ -350,8 +361,9 @@ impl Installer for BinaryInstaller<'_> {
         is_pinned: bool,
         notes: &mut Vec<String>,
     ) -> Result<Artifact<VerifiedComponent>, Error> {
-        let (mut entry, previous) = (self.new_entry(version.clone()), self.previous.as_ref());
-        if let Some(pinned) = previous.filter(|_| is_pinned) {
+        let mut entry = self.new_entry(version.clone());
+        let previous = self.previous.as_ref();
+        if is_pinned && let Some(pinned) = previous {
             entry.hashes.clone_from(&pinned.hashes);
         }
         let (address, package) = self.package(search, &mut entry, is_pinned, notes)?;
@@ -364,19 +376,17 @@ impl Installer for BinaryInstaller<'_> {
             entry.source = address;
         }
         // An upgrade that finds the locked package again changes nothing.
-        if let Some(same) = previous.filter(|previous| {
-            !is_pinned
-                && previous.version == *version
-                && self.terraform.store.is_pinned(previous, package.hash)
-        }) {
-            entry.hashes.clone_from(&same.hashes);
+        if !is_pinned
+            && let Some(previous) = previous
+            && previous.version == *version
+            && self.terraform.store.is_pinned(previous, package.hash)
+        {
+            entry.hashes.clone_from(&previous.hashes);
         }
         let names = Names::of(self.wanted, Some(&entry), &self.terraform.default_host)?;
-        self.context
-            .options
-            .platforms
-            .iter()
-            .try_for_each(|platform| self.add_platform(&names, &mut entry, platform))?;
+        for platform in &self.context.options.platforms {
+            self.add_platform(&names, &mut entry, platform)?;
+        }
         for platform in previous
             .iter()
             .flat_map(|previous| previous.hashes.keys())

@@ -50,20 +50,10 @@ impl Expected<'_> {
     /// Checks the hashes that are known so far. A set with an `h1:` hash cannot fail before the
     /// package is unpacked.
     fn check(&self, archive: Option<PackageHash>, contents: Option<PackageHash>) -> Result<()> {
-        let mismatch = |expected: &Hashes| {
-            let matches = archive.is_some_and(|hash| expected.contains(&hash))
-                || contents.is_some_and(|hash| self.store.contents(expected).contains(&hash));
-            let found = if expected.iter().all(PackageHash::is_archive) {
-                archive.or(contents)
-            } else {
-                contents
-            };
-            found.filter(|_| !matches)
-        };
-        let mismatch_if_any =
-            |expected: &Hashes| mismatch(expected).filter(|_| !expected.is_empty());
         let from = self.from.clone();
-        if let Some(found) = mismatch_if_any(&self.published) {
+        if !self.published.is_empty()
+            && let Some(found) = self.mismatch(&self.published, archive, contents)
+        {
             return Err(BinaryError::Unverified {
                 from,
                 reason: format!(
@@ -72,16 +62,40 @@ impl Expected<'_> {
                 ),
             });
         }
-        if let Some(found) = self.terraform.and_then(mismatch) {
+        if let Some(expected) = self.terraform
+            && let Some(found) = self.mismatch(expected, archive, contents)
+        {
             return Err(BinaryError::TerraformLock { from, found });
         }
-        mismatch_if_any(&self.locked).map_or(Ok(()), |found| {
-            Err(BinaryError::Tampered {
+        if !self.locked.is_empty()
+            && let Some(found) = self.mismatch(&self.locked, archive, contents)
+        {
+            return Err(BinaryError::Tampered {
                 from,
                 found,
                 locked: self.locked.iter().copied().collect(),
-            })
-        })
+            });
+        }
+        Ok(())
+    }
+
+    /// The hash to report if a package matches none of `expected`. `None` if the package matches, or
+    /// if that cannot be told before it is unpacked.
+    fn mismatch(
+        &self,
+        expected: &Hashes,
+        archive: Option<PackageHash>,
+        contents: Option<PackageHash>,
+    ) -> Option<PackageHash> {
+        let matches = archive.is_some_and(|hash| expected.contains(&hash))
+            || contents.is_some_and(|hash| self.store.contents(expected).contains(&hash));
+        if matches {
+            None
+        } else if expected.iter().all(PackageHash::is_archive) {
+            archive.or(contents)
+        } else {
+            contents
+        }
     }
 }
 
@@ -110,7 +124,7 @@ impl BinaryInstaller<'_> {
                     });
                 }
                 Err(error @ BinaryError::NotLocked { .. }) if is_alias => {
-                    _ = failure.get_or_insert(error)
+                    failure.get_or_insert(error);
                 }
                 Err(error) => return Err(error.of(search.package)),
                 Ok((package, hashes)) => {
@@ -190,10 +204,8 @@ impl BinaryInstaller<'_> {
         let store = &self.terraform.store;
         let staging = store.stage(release)?;
         let cached = |hash: &PackageHash| {
-            let (package, archive) = (
-                store.find(release, &[*hash].into())?,
-                hash.is_archive().then_some(*hash),
-            );
+            let package = store.find(release, &[*hash].into())?;
+            let archive = hash.is_archive().then_some(*hash);
             expected
                 .check(archive, Some(package.hash))
                 .is_ok()

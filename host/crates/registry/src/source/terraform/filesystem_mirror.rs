@@ -53,8 +53,8 @@ impl FilesystemMirror<'_> {
                             Payload::Directory(path),
                         ))
                     }));
-                } else if let Some(release) =
-                    archive::parse_name(&name, self.address).filter(|_| path.is_file())
+                } else if let Some(release) = archive::parse_name(&name, self.address)
+                    && path.is_file()
                 {
                     packages
                         .entry(release)

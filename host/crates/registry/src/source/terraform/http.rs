@@ -121,28 +121,31 @@ impl Http {
     /// Like [`Http::get`], but accepts status 204 too. A request to another server than a registry
     /// logs in with `.netrc`.
     pub fn pointer(&self, url: &Url, login: Option<Login<'_>>) -> Result<Option<Pointer>> {
-        let token = login
-            .and_then(|login| login.token)
-            .filter(|_| is_https(url));
-        let response = match login
-            .is_none()
-            .then(|| self.0.get(url, download::Login::Netrc, MAX_DOCUMENT))
-        {
-            None => self.exchange_pointer(url, token),
-            Some(Err(error)) if has_status(&error, StatusCode::NO_CONTENT) => {
-                self.exchange_pointer(url, token)
-            }
-            Some(response) => response.map(|document| {
-                let header = document
-                    .headers
-                    .get(TERRAFORM_GET)
-                    .and_then(|value| value.to_str().ok())
-                    .map(str::to_owned);
-                Pointer {
-                    header,
-                    document: document.into(),
+        let token = match login {
+            Some(login) if is_https(url) => login.token,
+            _ => None,
+        };
+        let response = if login.is_some() {
+            self.exchange_pointer(url, token)
+        } else {
+            match self.0.get(url, download::Login::Netrc, MAX_DOCUMENT) {
+                Ok(document) => {
+                    let header = document
+                        .headers
+                        .get(TERRAFORM_GET)
+                        .and_then(|value| value.to_str().ok())
+                        .map(str::to_owned);
+                    Ok(Pointer {
+                        header,
+                        document: document.into(),
+                    })
                 }
-            }),
+                // `get` treats status 204 as an error, so the request is repeated to read its header.
+                Err(error) if has_status(&error, StatusCode::NO_CONTENT) => {
+                    self.exchange_pointer(url, token)
+                }
+                Err(error) => Err(error),
+            }
         };
         found(url, login, response)
     }

@@ -87,12 +87,11 @@ impl Source<BinaryOffer> for NetworkMirror<'_> {
         let Some(listed) = archives.get(&platform.to_string()) else {
             return Ok(None);
         };
-        if listed
+        let lists_hashes = listed
             .hashes
             .as_ref()
-            .is_some_and(|hashes| !hashes.is_empty())
-            && listed.known_hashes().is_empty()
-        {
+            .is_some_and(|hashes| !hashes.is_empty());
+        if lists_hashes && listed.known_hashes().is_empty() {
             return Err(document
                 .invalid(&format!(
                     "none of the hashes for {platform} is a valid h1: or zh: hash"

@@ -50,7 +50,8 @@ impl Source<BinaryOffer> for OciMirror<'_> {
         version: &Version,
         platform: &Platform,
     ) -> Result<Option<BinaryOffer>, SourceError> {
-        let (repository, tag) = (self.repository()?, tag_of(version));
+        let repository = self.repository()?;
+        let tag = tag_of(version);
         let invalid =
             |reason: &str| SourceError::from(self.invalid(format!("the tag {tag} {reason}")));
         let Some(index) = repository.manifest(&tag)?.map(|fetched| fetched.manifest) else {
@@ -61,12 +62,12 @@ impl Source<BinaryOffer> for OciMirror<'_> {
                 "is not an index with the artifact type {INDEX_TYPE}"
             )));
         }
-        let target = match index
+        let entries: Vec<_> = index
             .manifests
             .iter()
             .filter(|entry| is_target(entry, platform))
-            .collect::<Vec<_>>()[..]
-        {
+            .collect();
+        let target = match entries[..] {
             [] => return Ok(None),
             [entry] => repository
                 .manifest_by_digest(entry.digest)?

@@ -103,7 +103,8 @@ fn is_signed_by(
 }
 
 fn self_signatures(key: &SignedPublicKey) -> impl Iterator<Item = &Signature> {
-    let (id, fingerprint) = (key.legacy_key_id(), key.fingerprint());
+    let id = key.legacy_key_id();
+    let fingerprint = key.fingerprint();
     let of_users = key.details.users.iter().flat_map(|user| &user.signatures);
     // A direct signature may be about something else, such as who can revoke the key.
     let direct = key
