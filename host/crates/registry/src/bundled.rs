@@ -34,11 +34,12 @@ pub fn all() -> &'static [Bundled] {
     &ALL
 }
 
-/// The embedded component of a package. The first call unpacks it.
+/// The embedded component of a package. The first call for a package unpacks its component.
 pub fn get(package: &Package) -> Option<&'static Bundled> {
     unpack(&package.short())
 }
 
+/// The embedded component with a name such as `hashicorp/random`, which is unpacked only once.
 fn unpack(name: &str) -> Option<&'static Bundled> {
     static UNPACKED: LazyLock<Vec<OnceLock<Bundled>>> =
         LazyLock::new(|| vec![OnceLock::new(); PROVIDERS.len()]);
@@ -75,6 +76,8 @@ fn find(package: &Package) -> Option<&'static Provider> {
     PROVIDERS.iter().find(|provider| provider.name == name)
 }
 
+/// The hash that was computed when pravo was built or, if that cannot be parsed, the hash of the
+/// unpacked component.
 fn hash_of(provider: &Provider) -> ContentHash {
     format!("sha256:{}", provider.sha256)
         .parse()

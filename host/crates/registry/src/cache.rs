@@ -121,12 +121,13 @@ impl Cache {
         (schema.format == SCHEMA_FORMAT && decoder.get_ref().is_empty()).then_some(schema)
     }
 
-    /// Whether a schema exists. It is not read.
+    /// Whether the cache has a schema for the component with this hash. The file is not read.
     pub fn has_schema(&self, hash: ContentHash) -> bool {
         self.schema_path(hash).is_file()
     }
 
-    /// Writes a file below the cache's directory.
+    /// Atomically writes the concatenated `parts` to a file below the cache's directory, and makes
+    /// sure that Git ignores that directory.
     #[doc(hidden)]
     pub fn store(&self, path: &Path, parts: &[&[u8]]) -> Result<(), Error> {
         let parent = path.parent().unwrap_or(&self.directory);

@@ -54,7 +54,7 @@ pub struct Constraint {
 }
 
 impl Constraint {
-    /// Whether a version satisfies it.
+    /// Whether a version satisfies the constraint.
     pub fn allows(&self, version: &Version) -> bool {
         Self::all_allow(std::slice::from_ref(self), version)
     }
@@ -100,6 +100,7 @@ impl Constraint {
     }
 }
 
+/// Whether all terms allow a version. A pre-release also needs a term that names it exactly.
 fn satisfies<'t>(
     version: &LooseVersion,
     mut terms: impl Iterator<Item = &'t Term> + Clone,
@@ -109,6 +110,8 @@ fn satisfies<'t>(
 }
 
 impl Term {
+    /// Whether a version satisfies this term. Build metadata counts only for `=` and `!=`, and only
+    /// if the term has some.
     fn allows(&self, version: &LooseVersion) -> bool {
         let order = version.cmp_precedence(&self.version);
         let is_same = order == Ordering::Equal
@@ -128,7 +131,9 @@ impl Term {
         }
     }
 
-    /// How many leading parts `~>` or `^` keeps from increasing.
+    /// How many leading parts of the version `~>` or `^` keeps from increasing. For `^`, these
+    /// reach up to the first part that is not zero. For `~>`, they are all but the last written
+    /// part, and at least one.
     fn fixed_parts(&self) -> usize {
         if self.operator == Operator::Caret {
             (0..self.parts)

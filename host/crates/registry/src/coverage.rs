@@ -6,7 +6,7 @@ use crate::terraform_modules::LockedTree;
 use crate::{Entry, LockFile, LockedComponent};
 
 impl LockFile {
-    /// Whether this has every pin and approval of `needed`.
+    /// Whether this lock file has every pin and approval of `needed`.
     #[doc(hidden)]
     pub fn covers(&self, needed: &Self) -> bool {
         let has_entry = |needed: &Entry| match (self.entry(needed.package()), needed) {
@@ -30,12 +30,15 @@ impl LockFile {
     }
 }
 
+/// Whether the two entries are the same, except that `own` may approve more.
 fn covers_component(own: &LockedComponent, needed: &LockedComponent) -> bool {
     let mut widened = needed.clone();
     widened.approved.clone_from(&own.approved);
     widened == *own && own.unapproved(&needed.approved).is_empty()
 }
 
+/// Whether the two entries are the same, except that `own` may approve more, with or without the
+/// gateway.
 fn covers_binary(own: &LockedBinary, needed: &LockedBinary) -> bool {
     let mut widened = needed.clone();
     widened.approved.clone_from(&own.approved);

@@ -283,6 +283,7 @@ pub enum Error {
     },
 }
 
+/// The end of the message for an unknown provider, which says where pravo has looked.
 fn searched(bundled: &[String], directories: &[PathBuf]) -> String {
     let directories: Vec<String> = directories
         .iter()
@@ -344,7 +345,7 @@ impl Error {
         }
     }
 
-    /// What the user can do about it, which may be empty. The environment determines which
+    /// What the user can do about this error, which may be empty. The environment determines which
     /// configuration file is named.
     #[doc(hidden)]
     pub fn help_in(&self, environment: &Environment) -> String {
@@ -421,6 +422,8 @@ impl Error {
         }
     }
 
+    /// Returns a function for `map_err` that reports a failed operation on `path`. `doing` is a
+    /// verb such as `read`.
     pub(crate) fn system(
         doing: &'static str,
         path: impl Into<PathBuf>,
@@ -433,6 +436,7 @@ impl Error {
         }
     }
 
+    /// The error that tells the user to run `pravo init`, for this reason.
     pub(crate) fn not_initialised(package: &Package, reason: impl Into<String>) -> Self {
         Error::NotInitialised {
             package: package.clone(),

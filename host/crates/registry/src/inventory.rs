@@ -113,8 +113,8 @@ impl Inventory {
         LockFile::read_file(&self.lock_path)
     }
 
-    /// The directory of inputs that is proposed for a binary: the Git repository of the root, or the
-    /// root if there is none. A repository that includes the home directory is not a project.
+    /// The directory of inputs that is proposed for a binary: the Git repository of the root, or
+    /// the root if there is none. A repository that includes the home directory is not a project.
     #[doc(hidden)]
     pub fn input_directory(&self) -> Option<GrantPath> {
         let home = self
@@ -151,6 +151,7 @@ impl Inventory {
         }
     }
 
+    /// Whether the root is a pull request, whose files and caches are not trusted.
     pub(crate) fn is_pull_request(&self) -> bool {
         self.reviewed.is_some()
     }
@@ -228,6 +229,8 @@ impl Inventory {
             .transpose()
     }
 
+    /// Loads the providers of the kinds that `is_included` accepts: first the required ones, which
+    /// must all load, and then the others in the lock file, each with its own result.
     pub(crate) fn load_where(
         &self,
         requirements: &[Requirement],
@@ -243,10 +246,12 @@ impl Inventory {
             .into_iter()
             .map(|one| one.unless_served(lock))
             .collect();
+
         let load = |kind, wanted: &Wanted| match kind {
             Kind::Component => PinnedComponent::load(self, wanted, lock).map(Artifact::Component),
             Kind::Binary => Binary::load(self, wanted, lock).map(Artifact::Binary),
         };
+
         let mut required: Vec<_> = wanted
             .iter()
             .map(|wanted| (self.kind(wanted, lock), wanted))
@@ -262,6 +267,8 @@ impl Inventory {
                 artifact: Ok(load(kind, wanted)?),
             });
         }
+
+        // A provider that is no longer required may still have records in the state.
         for entry in lock.iter().flat_map(|lock| lock.entries()) {
             let package = entry.package();
             let kind = entry.kind();
@@ -276,8 +283,8 @@ impl Inventory {
         Ok(providers)
     }
 
-    /// `$source` decides the kind, and otherwise the lock file. A development override is not
-    /// locked, but has a receipt.
+    /// Whether a package is installed as a component or as a binary. `$source` decides, and
+    /// otherwise the lock file. A development override is not locked, but has a receipt.
     fn kind(&self, wanted: &Wanted, lock: Option<&LockFile>) -> Kind {
         let has_receipt = || Receipt::exists(&self.root, &wanted.package);
         let installed = || lock?.entry(&wanted.package).map(Entry::kind);
@@ -303,6 +310,8 @@ pub struct PinnedComponent {
 }
 
 impl PinnedComponent {
+    /// Checks a component's entry in the lock file against the requirement and the user's settings
+    /// for signatures, and starts to read and hash the component on another thread.
     fn load(
         inventory: &Inventory,
         wanted: &Wanted,
@@ -321,6 +330,7 @@ impl PinnedComponent {
         wanted.check_version(&locked.version)?;
         // The manifest's needs are checked for each instance, which may decline them.
         Error::require_approval(&wanted.package, locked.unapproved(&wanted.of_component()))?;
+
         // This comes first, because a fresh clone has no signatures either.
         let cache = inventory.cache();
         if locked.source != Origin::Bundled && !cache.has_schema(locked.hash) {
@@ -330,6 +340,7 @@ impl PinnedComponent {
             )));
         }
         inventory.check_signature(locked)?;
+
         let verify: Verify = if locked.source == Origin::Bundled {
             check_bundled(locked)?;
             let package = locked.package.clone();
@@ -350,6 +361,7 @@ impl PinnedComponent {
             let _ =
                 std::thread::Builder::new().spawn(move || LazyLock::force(&in_background).is_ok());
         }
+
         Ok(Self {
             locked: locked.clone(),
             pin: lock.pin(locked),
@@ -357,12 +369,13 @@ impl PinnedComponent {
         })
     }
 
-    /// What identifies its code in fingerprints. See [`LockFile::pin`].
+    /// The hash that identifies the component's code in fingerprints. See [`LockFile::pin`].
     pub fn pin(&self) -> ContentHash {
         self.pin
     }
 
-    /// Waits until the component is verified. A bundled one already is, and is not unpacked.
+    /// Waits until the component is verified. A bundled component needs no verification, and is not
+    /// unpacked.
     ///
     /// # Errors
     /// If it cannot be read, or does not match the lock file.
@@ -441,6 +454,7 @@ fn read_component(locked: &LockedComponent, inventory: &Inventory) -> Result<Com
         }
         read => read?,
     };
+
     let from = if let Origin::File(written) = &locked.source {
         written.clone()
     } else {
@@ -450,6 +464,7 @@ fn read_component(locked: &LockedComponent, inventory: &Inventory) -> Result<Com
     if found != locked.hash {
         return Err(locked.tampered(from, found));
     }
+
     // A signature names no provider and no version, and its signer may have signed others.
     if locked.signer.is_some() {
         let version = component.manifest(package, &from)?.version;

@@ -34,8 +34,8 @@ const MAX_PACKAGE_BYTES: u64 = 4096;
 pub enum Layout {
     /// A directory, in which a reviewer can read the script.
     Unpacked,
-    /// A zip archive. Terragrunt adds a file with absolute paths to every directory that it copies, which
-    /// would give an unpacked package another hash in each checkout.
+    /// A zip archive. Terragrunt adds a file with absolute paths to every directory that it copies,
+    /// which would give an unpacked package another hash in each checkout.
     Packed,
 }
 
@@ -51,6 +51,9 @@ pub struct Launcher {
 }
 
 impl Launcher {
+    /// Describes the launcher of one version, under the addresses that Terraform and OpenTofu give
+    /// the package.
+    ///
     /// # Errors
     /// If Terraform does not accept the package's name.
     pub fn new(package: &Package, version: &Version) -> Result<Self, Diagnostic> {
@@ -78,7 +81,7 @@ impl Launcher {
         })
     }
 
-    /// Adds its addresses under further registry hosts.
+    /// Adds the package's addresses under further registry hosts.
     ///
     /// # Errors
     /// If one is not a host name.
@@ -95,7 +98,8 @@ impl Launcher {
         Ok(self)
     }
 
-    /// Adds the hosts under which a mirror has another version, so that an upgrade replaces them all.
+    /// Adds the hosts under which a mirror has some version of this launcher, so that an upgrade
+    /// replaces them all.
     #[must_use]
     pub fn under_hosts_of(mut self, mirror: &Path) -> Self {
         for host in names_in(mirror) {
@@ -118,7 +122,8 @@ impl Launcher {
         }
     }
 
-    /// What `required_providers` should name.
+    /// The `source` to write in `required_providers`: the first address on a private host, or else
+    /// the name without a host.
     pub fn source(&self) -> String {
         let private = self.addresses.iter().find(|address| !address.is_public());
         private.map_or_else(|| self.package.short(), ToString::to_string)
@@ -139,8 +144,8 @@ impl Launcher {
         )
     }
 
-    /// Neither a name nor a version can contain anything that is special to the shell. Terraform
-    /// shows the first line of the output if it is not a handshake.
+    /// The text of the script. Neither a name nor a version can contain anything that is special to
+    /// the shell. Terraform shows the first line of the output if it is not a handshake.
     fn script(&self) -> String {
         let name = self.package.short();
         let version = &self.version;
@@ -155,11 +160,13 @@ impl Launcher {
         )
     }
 
+    /// The `h1:` hash of the package that holds only the script.
     fn hash(&self) -> String {
         let files = [(self.file_name(), ContentHash::of(self.script().as_bytes()))];
         PackageHash::of_files(&files.into()).to_string()
     }
 
+    /// The script in a zip archive, whose bytes are the same on every run.
     fn archive(&self) -> io::Result<Vec<u8>> {
         let options = SimpleFileOptions::default()
             .compression_method(CompressionMethod::Stored)
@@ -171,6 +178,7 @@ impl Launcher {
         Ok(archive.finish()?.into_inner())
     }
 
+    /// The launcher's files in a mirror: one for each of its addresses and each platform.
     fn paths(&self, mirror: &Path, layout: Layout) -> Vec<PathBuf> {
         let name = self.package.name();
         let version = &self.version;
@@ -186,7 +194,7 @@ impl Launcher {
         self.addresses.iter().flat_map(of_address).collect()
     }
 
-    /// Writes it to a filesystem mirror.
+    /// Writes the launcher to a filesystem mirror, for all its addresses and platforms.
     ///
     /// # Errors
     /// If a file cannot be written.
@@ -208,7 +216,8 @@ impl Launcher {
         Ok(())
     }
 
-    /// The mirror in which the client finds a version of this launcher, unless the project has it in its own.
+    /// The first of Terraform's filesystem mirrors that has some version of this launcher. `None`
+    /// if the project's own mirror has one.
     pub fn shared_mirror(&self, root: &Path, environment: &Environment) -> Option<PathBuf> {
         let has_it = |mirror: &PathBuf| !self.installed(&root.join(mirror)).is_empty();
         if has_it(&PROJECT_MIRROR.into()) {
@@ -227,12 +236,15 @@ impl Launcher {
         mirrors.into_iter().find(has_it)
     }
 
-    /// The versions of this launcher that a mirror has. Other packages of the same name are left out.
+    /// The files in a mirror that hold some version of this launcher, each with its layout. Other
+    /// packages of the same name are left out.
     fn installed(&self, mirror: &Path) -> Vec<(PathBuf, Layout)> {
         let names = self
             .addresses
             .iter()
             .flat_map(|address| names_in(&address.below(mirror)));
+
+        // A name is either `VERSION` or `terraform-provider-TYPE_VERSION_OS_ARCH.zip`.
         let versions =
             names.filter_map(|name| name.split('_').nth(1).unwrap_or(&name).parse().ok());
         let mut found = Vec::new();
@@ -247,15 +259,15 @@ impl Launcher {
         found
     }
 
-    /// Whether a mirror has some version of it as a directory.
+    /// Whether a mirror has some version of this launcher as a directory.
     pub fn is_unpacked_in(&self, mirror: &Path) -> bool {
         self.installed(mirror)
             .iter()
             .any(|(_, layout)| *layout == Layout::Unpacked)
     }
 
-    /// Removes the launchers in the other layout, and those of all other versions, of which Terraform
-    /// would select the newest.
+    /// Removes the launchers in the other layout, and those of all other versions, of which
+    /// Terraform would select the newest.
     ///
     /// # Errors
     /// If a file cannot be removed.
@@ -273,10 +285,12 @@ impl Launcher {
         Ok(())
     }
 
-    /// The text of `.terraform.lock.hcl` with this version selected, if it selects another one.
-    /// Otherwise the only way to change that would be to upgrade all providers.
+    /// The text of `.terraform.lock.hcl` with this launcher's version and hash, or `None` if
+    /// nothing changes. Otherwise the only way to select another version would be to upgrade all
+    /// providers.
     ///
-    /// If Terragrunt has copied an unpacked launcher (`was_copied`), the file has the hash of that copy.
+    /// If Terragrunt has copied an unpacked launcher (`was_copied`), the file has the hash of that
+    /// copy.
     ///
     /// # Errors
     /// If the file pins other code under this name.
@@ -292,6 +306,7 @@ impl Launcher {
             };
             let block = updated.get(range.clone()).unwrap_or_default();
             let locked = locked_version(block).map(|version| self.with_version(version));
+
             // Only a package from a registry has `zh:` hashes.
             let is_copy = was_copied && !block.contains("zh:");
             let hash = block.split('"').find(|hash| {
@@ -308,6 +323,7 @@ impl Launcher {
                      block from {TERRAFORM_LOCK}, and run this command again"
                 )));
             };
+
             let quoted = |launcher: &Self| format!("\"{}\"", launcher.version);
             let block = block
                 .replacen(&quoted(&locked), &quoted(self), 1)
@@ -317,7 +333,8 @@ impl Launcher {
         Ok((updated != text).then_some(updated))
     }
 
-    /// What has to be added to the client's configuration, unless it finds this mirror already.
+    /// Advice on what to add to Terraform's CLI configuration so that it searches `mirror`. `None`
+    /// if it already does, or if the configuration cannot be read.
     pub fn missing_configuration(
         &self,
         root: &Path,
@@ -327,6 +344,8 @@ impl Launcher {
         let real = |path: &Path| path.canonicalize().ok();
         let is_mirror = |path: &PathBuf| real(path).is_some_and(|path| Some(path) == real(mirror));
         let addresses = self.addresses.iter().collect::<Vec<_>>();
+
+        // The configuration file to change, unless the mirror is already searched.
         let file = match CliConfig::read(environment).ok()?.installation {
             Some((file, methods)) => {
                 let mut methods = methods
@@ -344,6 +363,7 @@ impl Launcher {
                     .then(|| crate::binaries::config::name_for_messages(environment))
             }
         }?;
+
         let name = self.source();
         let path = mirror.strip_prefix(root).unwrap_or(mirror);
         Some(format!(
@@ -354,6 +374,7 @@ impl Launcher {
     }
 }
 
+/// The names in a directory, which are none if it cannot be read.
 fn names_in(directory: &Path) -> Vec<String> {
     let entries = directory.read_dir().into_iter().flatten().flatten();
     entries
@@ -361,6 +382,7 @@ fn names_in(directory: &Path) -> Vec<String> {
         .collect()
 }
 
+/// The text of a file in a mirror or, for a packed one, of the first file in the archive.
 fn read_script(path: &Path, layout: Layout) -> Option<String> {
     let bytes = pravo_files::read_bytes(path, MAX_PACKAGE_BYTES).ok()?;
     if layout == Layout::Unpacked {
@@ -390,12 +412,14 @@ pub fn write_terraform_lock(root: &Path, text: &str) -> Result<(), Error> {
     files::replace(&root.join(TERRAFORM_LOCK), text.as_bytes())
 }
 
-/// The block of a provider, in the layout that Terraform writes. It has no nested braces.
+/// The range of a provider's block in `.terraform.lock.hcl`, up to its closing brace. In the layout
+/// that Terraform writes, a block has no nested braces.
 fn locked_block(text: &str, address: &ProviderAddress) -> Option<Range<usize>> {
     let start = text.find(&format!("provider \"{address}\""))?;
     Some(start..start + text.get(start..)?.find('}')?)
 }
 
+/// The version in a provider's block of `.terraform.lock.hcl`.
 fn locked_version(block: &str) -> Option<Version> {
     let line = block
         .lines()

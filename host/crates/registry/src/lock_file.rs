@@ -24,7 +24,8 @@ use crate::{Cache, ContentHash, Error, Kind, Origin, Package, Requirement, Signe
 pub const FILE: &str = "pravo.lock";
 /// The file in the root's cache that pins what is installed only to be validated.
 const UNAPPROVED_FILE: &str = "unapproved.lock";
-/// The newest format, which adds the choice to sync. A file has the oldest format that can express it.
+/// The newest format, which adds the choice to sync. A file has the oldest format that can express
+/// it.
 const FORMAT: u64 = 8;
 /// The format that adds lists of requests.
 const REQUESTS_FORMAT: u64 = 7;
@@ -120,8 +121,8 @@ impl LockedComponent {
         self.approved.union(&self.named.grants())
     }
 
-    /// Whether a capability is approved. Only for a bundled provider does a directory include its hidden
-    /// entries.
+    /// Whether a capability is approved. Only for a bundled provider does a directory include its
+    /// hidden entries.
     pub fn approves(&self, capability: &Capability) -> bool {
         match capability {
             Capability::Fs(wanted) if self.source != Origin::Bundled => self
@@ -337,8 +338,9 @@ impl LockFile {
         lock
     }
 
-    /// Takes over the pins of an earlier lock file for its modules and commands and for the bundled
-    /// providers whose versions are unchanged, what it knows of `.terraform.lock.hcl`, and its choice to sync.
+    /// Copies from the `earlier` lock file what resolving the providers does not determine: the
+    /// modules, the commands, the served components, the versions noted from `.terraform.lock.hcl`,
+    /// the choice to sync, and the pins of bundled providers whose versions are unchanged.
     #[must_use]
     pub(crate) fn with_pins_of(mut self, earlier: &Self) -> Self {
         let is_kept = |package: &Package| {
@@ -527,8 +529,8 @@ impl LockFile {
         Self::read_file(&root.join(FILE))
     }
 
-    /// Where a root keeps the pins of providers that are installed without an approval. Whatever that
-    /// file says, they get no grants.
+    /// Where a root keeps the pins of providers that are installed without an approval. Whatever
+    /// that file says, they get no grants.
     pub fn unapproved_path(root: &Path) -> PathBuf {
         Cache::new(root).directory().join(UNAPPROVED_FILE)
     }
@@ -593,6 +595,8 @@ impl LockFile {
                 reason: error.message().to_owned(),
             }
         };
+
+        // The format is read first, because a newer one may have fields that would be refused.
         let Format { format } = toml::from_str(text).map_err(broken)?;
         if format > FORMAT {
             return Err(Error::NewerLock {
@@ -601,7 +605,9 @@ impl LockFile {
                 known: FORMAT,
             });
         }
+
         let document: Document = toml::from_str(text).map_err(broken)?;
+
         let mut packages: Vec<&Package> = document
             .components
             .iter()
@@ -619,6 +625,7 @@ impl LockFile {
                 reason: format!("{twice} is listed twice"),
             });
         }
+
         let mut lock = Self::new(
             document
                 .components
@@ -626,6 +633,9 @@ impl LockFile {
                 .map(Entry::Component)
                 .chain(document.binaries.into_iter().map(Entry::Binary)),
         );
+
+        // For a bundled provider the file has a pin, whereas the entry holds the hash of the
+        // component in this build of pravo.
         for entry in lock.entries.values_mut() {
             let Entry::Component(entry) = entry else {
                 continue;
@@ -638,6 +648,7 @@ impl LockFile {
                 lock.earlier_pins.insert(entry.package.clone(), pin);
             }
         }
+
         Ok(lock
             .with_modules(document.modules)
             .with_terraform_modules(document.trees)
@@ -690,6 +701,7 @@ impl LockFile {
             .any(|host| host.lists_requests() || host.terms().secret_places().is_some())
     }
 
+    /// The oldest format that can express this lock file.
     fn format(&self) -> u64 {
         if self.sync_tfstate {
             FORMAT
@@ -717,7 +729,8 @@ impl LockFile {
         }
     }
 
-    /// Writes the lock file of a root if it has changed, and returns whether it has.
+    /// Writes the lock file of a root, unless it already has these contents. Returns whether it was
+    /// written.
     ///
     /// # Errors
     /// If the file cannot be written.

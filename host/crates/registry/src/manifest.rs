@@ -144,6 +144,7 @@ impl Manifest {
         }
     }
 
+    /// Parses the JSON in the manifest's custom section.
     fn parse(json: &[u8]) -> Result<Self, ManifestError> {
         let unreadable =
             |error: &dyn std::fmt::Display| ManifestError::Unreadable(error.to_string());
@@ -171,7 +172,8 @@ impl Manifest {
     }
 }
 
-/// Finds the section, wherever it is nested.
+/// Returns the contents of the manifest's custom section, wherever it is nested. The whole
+/// component is scanned, so that a second, different manifest is noticed.
 fn section(component: &[u8]) -> Result<&[u8], ManifestError> {
     let broken = |error: wasmparser::BinaryReaderError| ManifestError::Broken {
         offset: error.offset(),
@@ -181,7 +183,10 @@ fn section(component: &[u8]) -> Result<&[u8], ManifestError> {
         offset,
         reason: reason.to_owned(),
     };
+
     let mut found: Option<&[u8]> = None;
+
+    // The parsers of the enclosing components, which resume when a nested one ends.
     let mut outer: Vec<Parser> = Vec::new();
     let mut parser = Parser::new(0);
     let mut rest = component;
@@ -194,6 +199,7 @@ fn section(component: &[u8]) -> Result<&[u8], ManifestError> {
         rest = rest
             .get(consumed..)
             .ok_or_else(|| limit(offset, "unexpected end"))?;
+
         match payload {
             Payload::CustomSection(section) if section.name() == SECTION => match found {
                 Some(other) if other != section.data() => return Err(ManifestError::Twice),
@@ -224,6 +230,7 @@ fn section(component: &[u8]) -> Result<&[u8], ManifestError> {
             _ => {}
         }
     }
+
     Err(limit(
         component.len() - rest.len(),
         "it has too many sections",

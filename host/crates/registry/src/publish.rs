@@ -88,6 +88,8 @@ pub fn publish_to_registry(
     .map_err(|error| error.of(package))
 }
 
+/// Uploads a component and its configuration, and tags their manifest with the version. If that tag
+/// exists, nothing is uploaded, and it must have the same component.
 fn push(
     bytes: &[u8],
     config: &str,
@@ -107,11 +109,13 @@ fn push(
             Err(OciError::Published { from: release.from })
         };
     }
+
     let mut layer = repository.push_blob(LAYER, bytes)?;
     // `oras pull` skips a layer without a title.
     layer
         .annotations
         .insert(TITLE.to_owned(), MIRRORED.to_owned());
+
     let mut image = oci::Manifest::image(
         repository.push_blob(CONFIG, config.as_bytes())?,
         vec![layer],
@@ -123,6 +127,7 @@ fn push(
         "org.opencontainers.image.version".to_owned(),
         manifest.version.to_string(),
     );
+
     let tag = tag_of(&manifest.version);
     let digest = repository.push_manifest(&tag, &image)?;
     Ok(Publication {
@@ -131,8 +136,8 @@ fn push(
     })
 }
 
-/// The configuration that the layout prescribes. It needs a time, which is fixed so that the digest
-/// is reproducible.
+/// The JSON configuration that the CNCF's layout prescribes, with the component's top-level imports
+/// and exports. It needs a time, which is fixed so that the digest is reproducible.
 fn config(component: &[u8]) -> Result<String, BinaryReaderError> {
     let mut imports = Vec::new();
     let mut exports = Vec::new();

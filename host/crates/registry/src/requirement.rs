@@ -41,7 +41,7 @@ pub(crate) struct Wanted {
 }
 
 impl Wanted {
-    /// Accepts a package however it is locked.
+    /// A requirement that accepts a package however it is locked.
     pub fn any(package: &Package) -> Self {
         Self {
             package: package.clone(),
@@ -53,6 +53,8 @@ impl Wanted {
         }
     }
 
+    /// Parses the merged requirement of one package. All its instances must have the same
+    /// `$source`.
     fn read(requirement: &Requirement) -> Result<Self, Error> {
         let name = |about| {
             move |error| Error::Name {
@@ -62,6 +64,7 @@ impl Wanted {
             }
         };
         let package: Package = requirement.package.parse().map_err(name(About::Package))?;
+
         let mut sources = requirement.sources.iter();
         let source = sources.next();
         if let (Some(one), Some(other)) = (source, sources.find(|other| Some(*other) != source)) {
@@ -80,12 +83,14 @@ impl Wanted {
             Some(text) if address.is_none() => Some(text.parse().map_err(name(About::Source))?),
             _ => None,
         };
+
         let constraints = requirement
             .versions
             .iter()
             .map(|text| text.parse())
             .collect::<Result<_, _>>()
             .map_err(name(About::Version))?;
+
         let mut allowed = None;
         let mut behind_gateway = None;
         // An empty `$allow` may stand for a constraint in a module, and not for an instance. Only
@@ -110,6 +115,7 @@ impl Wanted {
         if allowed.is_none() && behind_gateway.is_none() {
             allowed = Some(Capabilities::default());
         }
+
         Ok(Self {
             package,
             origin,
@@ -120,7 +126,8 @@ impl Wanted {
         })
     }
 
-    /// Terraform's code names a served component like a binary, under any host.
+    /// Drops a `$source` with a private host if the lock file says that the package is a component
+    /// served to Terraform. Terraform's code names such a component like a binary, under any host.
     pub fn unless_served(mut self, lock: Option<&LockFile>) -> Self {
         if lock.is_some_and(|lock| lock.served().contains_key(&self.package)) {
             self.address.take_if(|address| address.has_private_host());
@@ -148,6 +155,7 @@ impl Wanted {
         }
     }
 
+    /// Whether a version satisfies every `$version`.
     pub fn fits(&self, version: &Version) -> bool {
         !self.has_constraints() || Constraint::all_allow(&self.constraints, version)
     }
@@ -156,6 +164,7 @@ impl Wanted {
         !self.constraints.is_empty()
     }
 
+    /// The constraints for a message, quoted and joined with "and".
     pub fn constraints(&self) -> String {
         self.constraints
             .iter()
@@ -164,6 +173,7 @@ impl Wanted {
             .join(" and ")
     }
 
+    /// Checks that the locked version still satisfies every `$version`.
     pub fn check_version(&self, locked: &Version) -> Result<(), Error> {
         if self.fits(locked) {
             return Ok(());
@@ -175,6 +185,7 @@ impl Wanted {
         })
     }
 
+    /// The error for a `$source` that differs from the locked one.
     pub fn source_changed(&self, source: impl Display, locked: impl Display) -> Error {
         Error::not_initialised(
             &self.package,
@@ -182,6 +193,7 @@ impl Wanted {
         )
     }
 
+    /// The error for a source, `from`, whose versions, `found`, do not satisfy the constraints.
     pub fn no_version(&self, from: &str, found: &str) -> Error {
         Error::Version {
             package: self.package.clone(),

@@ -116,6 +116,8 @@ impl UserSettings {
         Ok(settings)
     }
 
+    /// Reads `config.toml` in a directory, and resolves its paths against that directory. If there
+    /// is no file, nothing is set.
     fn read(directory: &Path) -> Result<Self, Error> {
         let path = directory.join(FILE);
         let text = match pravo_files::read_text(&path, MAX_BYTES) {

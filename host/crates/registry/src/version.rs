@@ -27,7 +27,7 @@ pub struct LooseVersion {
 }
 
 impl LooseVersion {
-    /// Also returns the number of parts that were written.
+    /// Parses a version, with an optional `v` in front. Also returns how many numbers were written.
     pub(crate) fn parse(text: &str) -> Option<(Self, usize)> {
         let text = text.strip_prefix('v').unwrap_or(text);
         if text.len() > MAX_LENGTH {
@@ -64,7 +64,7 @@ impl LooseVersion {
         }
     }
 
-    /// Whether it has a suffix such as `-rc.1`.
+    /// Whether the version has a suffix such as `-rc.1`.
     pub fn is_prerelease(&self) -> bool {
         !self.pre.is_empty()
     }
@@ -73,7 +73,7 @@ impl LooseVersion {
         self.text.parse::<Version>().is_ok()
     }
 
-    /// One of its numbers. The major version has the index 0.
+    /// One of the version's numbers, or 0 if it was not written. The major version has the index 0.
     pub(crate) fn part(&self, index: usize) -> u64 {
         self.numbers.get(index).copied().unwrap_or(0)
     }
@@ -84,6 +84,7 @@ impl LooseVersion {
     }
 }
 
+/// Parses a pre-release suffix without its dash, and drops the leading zeros of its numbers.
 fn prerelease(text: &str) -> Option<Prerelease> {
     let normal = |part: &str| {
         part.parse::<u64>()

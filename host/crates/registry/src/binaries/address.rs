@@ -44,18 +44,18 @@ impl ProviderAddress {
         &self.name
     }
 
-    /// Whether it is on one of the two public registries.
+    /// Whether the provider is on Terraform's or OpenTofu's public registry.
     pub(crate) fn is_public(&self) -> bool {
         [OPENTOFU_HOST, TERRAFORM_HOST].contains(&self.host.as_str())
     }
 
-    /// Whether a name without a host can refer to it, in Terraform, in OpenTofu or with this
-    /// default registry.
+    /// Whether a name without a host can refer to this address: in Terraform, in OpenTofu, or with
+    /// `default_host` as the default registry.
     pub(crate) fn is_default(&self, default_host: &str) -> bool {
         self.is_public() || normal_host(default_host).as_ref() == Some(&self.host)
     }
 
-    /// The same provider on Terraform's host, if it is on OpenTofu's.
+    /// The same provider on Terraform's host. `None` unless this address is on OpenTofu's.
     pub(crate) fn terraform_alias(&self) -> Option<Self> {
         (self.host == OPENTOFU_HOST).then(|| Self {
             host: TERRAFORM_HOST.to_owned(),
@@ -68,6 +68,7 @@ impl ProviderAddress {
         (&self.namespace, &self.name) == (&other.namespace, &other.name)
     }
 
+    /// The host, the namespace and the type.
     pub(crate) fn parts(&self) -> [&str; 3] {
         [&self.host, &self.namespace, &self.name]
     }
@@ -128,6 +129,7 @@ impl SourceAddress {
         !self.address.is_public()
     }
 
+    /// Whether `$source` refers to `address`. If `$source` has no host, any host matches.
     pub(crate) fn matches(&self, address: &ProviderAddress) -> bool {
         if self.has_host {
             self.address == *address
@@ -136,6 +138,7 @@ impl SourceAddress {
         }
     }
 
+    /// The complete address, with `default_host` if `$source` has no host.
     pub(crate) fn resolve(&self, default_host: &str) -> Result<ProviderAddress, NameError> {
         if self.has_host {
             Ok(self.address.clone())

@@ -39,7 +39,7 @@ pub(crate) fn parse_name(
     ))
 }
 
-/// Unpacks an archive into an empty directory. `from` names it in messages.
+/// Unpacks an archive into an empty directory. `from` names the archive in messages.
 pub(crate) fn unpack(archive: &File, from: &str, directory: &Path) -> Result<()> {
     extract(archive, directory).map_err(|error| match error.raw_os_error() {
         Some(_) => BinaryError::system("unpack into", directory)(error),
@@ -70,6 +70,8 @@ pub(crate) fn hash_entries(archive: &File, from: &str) -> Result<PackageHash> {
     })
 }
 
+/// Writes the files of a zip archive below `directory`. Fails on links, on paths that lead outside,
+/// and on archives with too many files or bytes.
 fn extract(archive: &File, directory: &Path) -> io::Result<()> {
     let mut archive = ZipArchive::new(BufReader::new(archive))?;
     if archive.len() > MAX_ENTRIES {
@@ -77,11 +79,13 @@ fn extract(archive: &File, directory: &Path) -> io::Result<()> {
             "it has more than {MAX_ENTRIES} files"
         )));
     }
+
     let mut remaining = MAX_BYTES;
     for index in 0..archive.len() {
         let entry = archive.by_index(index)?;
         let name = entry.name()?.into_owned();
         let size = entry.size();
+
         let stays_inside = Path::new(&name)
             .components()
             .all(|part| matches!(part, Component::Normal(_) | Component::CurDir));
@@ -98,9 +102,11 @@ fn extract(archive: &File, directory: &Path) -> io::Result<()> {
         if entry.is_dir() {
             continue;
         }
+
         remaining = remaining.checked_sub(size).ok_or_else(|| {
             io::Error::other(format!("it unpacks to more than {} GiB", MAX_BYTES >> 30))
         })?;
+
         // Archives created on Windows have no execute bits.
         let is_executable =
             name.contains(PREFIX) || entry.unix_mode().is_some_and(|mode| mode & 0o111 != 0);
@@ -115,6 +121,7 @@ fn extract(archive: &File, directory: &Path) -> io::Result<()> {
     Ok(())
 }
 
+/// Writes a file that must not exist yet, syncs it to disk, and returns its size.
 fn write(mut contents: impl Read, path: &Path, is_executable: bool) -> io::Result<u64> {
     if let Some(parent) = path.parent() {
         fs::create_dir_all(parent)?;

@@ -103,6 +103,8 @@ pub enum BinaryError {
 }
 
 impl BinaryError {
+    /// Returns a function for `map_err` that reports a failed operation on `path`. `doing` is a
+    /// verb such as `read`.
     pub(crate) fn system(doing: &'static str, path: &Path) -> impl Fn(io::Error) -> Self {
         move |error| Self::System {
             doing,
@@ -111,6 +113,7 @@ impl BinaryError {
         }
     }
 
+    /// Wraps this error in one that names the provider.
     pub(crate) fn of(self, package: &Package) -> Error {
         Error::Binary {
             package: package.clone(),
@@ -118,7 +121,8 @@ impl BinaryError {
         }
     }
 
-    /// What the user can do about it, which may be empty.
+    /// What the user can do about this error, which may be empty. The environment determines which
+    /// configuration file is named.
     pub(crate) fn help_in(&self, environment: &Environment) -> String {
         let configuration = || name_for_messages(environment);
         match self {

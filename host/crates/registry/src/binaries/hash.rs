@@ -100,6 +100,7 @@ pub(crate) struct Listing {
 }
 
 impl Listing {
+    /// Lists the files below a directory with their metadata, without reading their contents.
     pub fn read(directory: &Path) -> Result<Self> {
         let files = list(directory).map_err(BinaryError::system("read", directory))?;
         Ok(Self {
@@ -122,8 +123,8 @@ impl Listing {
         Ok(PackageHash::of_files(&digests))
     }
 
-    /// Changes whenever a file is added, removed, replaced or written to, provided that the listing
-    /// [is settled](Self::is_settled).
+    /// A hash of the names and metadata of all files. It changes whenever a file is added, removed,
+    /// replaced or written to, provided that the listing [is settled](Self::is_settled).
     pub fn stamp(&self) -> ContentHash {
         let lines: String = self
             .files
@@ -133,19 +134,22 @@ impl Listing {
         ContentHash::of(lines.as_bytes())
     }
 
-    /// Whether a write after `now` would show in the stamp. One within the same tick of the file
-    /// system's clock would not.
+    /// Whether any write after `now` would change the stamp. A write within the same tick of the
+    /// file system's clock as the last one would not.
     pub fn is_settled(&self, now: SystemTime) -> bool {
         self.files.values().all(|file| is_settled(file, now))
     }
 }
 
-/// See [`Listing::is_settled`].
+/// Whether a file's last change is more than one tick of the file system's clock before `now`, so
+/// that a further write would change its [`stamp`].
 pub(crate) fn is_settled(file: &Metadata, now: SystemTime) -> bool {
     let changed = Duration::new(
         file.ctime().try_into().unwrap_or(0),
         file.ctime_nsec().try_into().unwrap_or(0),
     );
+
+    // A time without a fraction suggests a file system whose clock is much coarser.
     let tick = if file.ctime_nsec() == 0 {
         Duration::from_secs(2)
     } else {
@@ -172,6 +176,8 @@ pub(crate) fn stamp(file: &Metadata) -> String {
     )
 }
 
+/// The metadata of all files below a directory, by relative path. Fails if there are too many, or
+/// if one is not a regular file with a plain name.
 fn list(directory: &Path) -> io::Result<BTreeMap<String, Metadata>> {
     let mut files = BTreeMap::new();
     let mut pending = vec![String::new()];

@@ -1,8 +1,9 @@
 //! The binaries that `pravo init` installed for a root, as every other command sees them.
 //!
 //! A receipt in `.pravo/binaries` says where a package is. It is never trusted: what runs must
-//! match `pravo.lock`, or be a development override in the user's own configuration. If it is missing or
-//! its package is gone, the receipt in Terraform's data directory counts. See [`super::portable`].
+//! match `pravo.lock`, or be a development override in the user's own configuration. If it is
+//! missing or its package is gone, the receipt in Terraform's data directory counts. See
+//! [`super::portable`].
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -51,6 +52,7 @@ impl Receipt {
         Self::path(root, package).is_file()
     }
 
+    /// Reads a package's receipt in the root's `.pravo`. `None` if it is missing or damaged.
     pub fn read(root: &Path, package: &Package) -> Option<Self> {
         Self::read_file(&Self::path(root, package))
     }
@@ -59,7 +61,8 @@ impl Receipt {
         serde_json::from_slice(&files::read(path, MAX_RECEIPT).ok()?).ok()
     }
 
-    /// The receipt that commands go by.
+    /// The receipt in the root's `.pravo` or, if its package is gone, the one in Terraform's data
+    /// directory. If neither leads to a package, the root's own is returned, if there is one.
     pub fn find(inventory: &Inventory, package: &Package) -> Option<Self> {
         let own = Self::read(&inventory.root, package);
         let is_present = |receipt: &Self| inventory.root.join(&receipt.directory).is_dir();
@@ -71,6 +74,8 @@ impl Receipt {
             .or(own)
     }
 
+    /// The entry that takes the place of the lock file's, if the receipt is for a development
+    /// override.
     pub fn overridden(&self) -> Option<&LockedBinary> {
         match &self.contents {
             Contents::Override(entry) => Some(entry),
@@ -101,6 +106,7 @@ impl Binary {
         let root = &inventory.root;
         let package = &wanted.package;
         let needs_init = |reason: &str| Error::not_initialised(package, reason);
+
         let receipt =
             Receipt::find(inventory, package).ok_or_else(|| needs_init("it is not installed"))?;
         let locked = receipt
@@ -113,6 +119,7 @@ impl Binary {
         {
             return Err(wanted.source_changed(address, &locked.source));
         }
+
         let directory = root.join(&receipt.directory);
         let store = Store::new(inventory, None);
         let installed_override = receipt.overridden().is_some().then_some(&directory);
@@ -121,6 +128,7 @@ impl Binary {
         {
             return Err(needs_init("its entry in dev_overrides has changed"));
         }
+
         let hash = match receipt.contents {
             Contents::Override(_) => None,
             Contents::Release(hash) => Some(hash),
@@ -134,6 +142,7 @@ impl Binary {
                 )));
             }
         }
+
         check_approvals(wanted, &locked)?;
         Ok(Self {
             locked,
@@ -144,7 +153,7 @@ impl Binary {
         })
     }
 
-    /// Whether it is a development override, which is neither locked nor verified.
+    /// Whether the binary is a development override, which is neither locked nor verified.
     pub fn is_override(&self) -> bool {
         self.hash.is_none()
     }
@@ -187,6 +196,8 @@ impl Binary {
             .map_err(|error| error.of(&self.locked.package))
     }
 
+    /// Checks that the package's files still have the locked hash. A development override is not
+    /// checked.
     fn verify(&self) -> Result<(), BinaryError> {
         let Some(expected) = self.hash else {
             return Ok(());
@@ -232,8 +243,8 @@ impl Binary {
         self.hash
     }
 
-    /// The schema that was cached last, whose types are decoded on first use. `None` if it is missing or
-    /// damaged.
+    /// The schema that was cached last, whose types are decoded on first use. `None` if it is
+    /// missing or damaged.
     pub fn schema(&self) -> Option<ProviderSchema> {
         let plain = self.schema_path(None);
         let name = plain.file_name()?.to_str()?;
@@ -273,6 +284,8 @@ impl Binary {
         )
     }
 
+    /// The file that caches the binary's schema. `variables` is the hash of the variables that the
+    /// schema was obtained with, and becomes a prefix of the file's name.
     fn schema_path(&self, variables: Option<ContentHash>) -> PathBuf {
         let variant = variables
             .map(|hash| format!("{:.16}-", hash.hex()))
@@ -287,7 +300,7 @@ impl Binary {
             .join(format!("{variant}{name}.types"))
     }
 
-    /// Writes the receipt that other commands use to find it.
+    /// Writes the receipt with which other commands find this binary.
     ///
     /// # Errors
     /// If the file cannot be written.
@@ -309,6 +322,7 @@ impl Binary {
         )
     }
 
+    /// Writes a file in the root's cache, or reports why its contents could not be encoded.
     fn write(&self, path: &Path, encoded: std::io::Result<Vec<u8>>) -> Result<(), Error> {
         Cache::new(&self.root).store(path, &[&encoded.map_err(Error::system("encode", path))?])
     }
@@ -318,6 +332,8 @@ fn read_schema(path: &Path) -> Option<ProviderSchema> {
     schema_file::decode(&files::read(path, MAX_SCHEMA).ok()?)
 }
 
+/// Checks that the lock file approves what the instances ask for, both without the gateway and
+/// behind it.
 fn check_approvals(wanted: &Wanted, locked: &LockedBinary) -> Result<(), Error> {
     let package = &wanted.package;
     if let Some(asked) = &wanted.allowed {
@@ -330,6 +346,7 @@ fn check_approvals(wanted: &Wanted, locked: &LockedBinary) -> Result<(), Error> 
         }
         Error::require_approval(package, locked.unapproved(asked))?;
     }
+
     let Some(asked) = &wanted.behind_gateway else {
         return Ok(());
     };

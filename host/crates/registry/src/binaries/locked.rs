@@ -33,7 +33,8 @@ pub struct LockedBinary {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
     pub input_directory: Option<GrantPath>,
-    /// Other files and directories that the specification names, approved for every instance to read.
+    /// Other files and directories that the specification names, approved for every instance to
+    /// read.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     #[doc(hidden)]
     pub inputs: BTreeSet<GrantPath>,
@@ -83,7 +84,8 @@ impl LockedGateway {
     }
 }
 
-/// For a binary `~` is the home directory, which a grant for the root directory does not cover.
+/// Whether `approved` allows a capability of a binary. For a binary `~` is the home directory,
+/// which a grant for the root directory does not cover.
 fn covers(approved: &Grants, capability: &Capability) -> bool {
     let is_in_home = |grant: &FileGrant| grant.path.as_str().split('/').next() == Some("~");
     match capability {
@@ -122,7 +124,7 @@ impl LockedBinary {
         granted.chain(self.inputs.iter().cloned()).collect()
     }
 
-    /// Whether it may only run behind the gateway.
+    /// Whether the binary may only run behind the gateway.
     #[doc(hidden)]
     pub fn requires_gateway(&self) -> bool {
         self.gateway
@@ -130,6 +132,7 @@ impl LockedBinary {
             .is_some_and(|gateway| !gateway.optional)
     }
 
+    /// The locked hashes for a platform, which are none if the platform is not locked.
     pub(crate) fn hashes_of(&self, platform: &Platform) -> Hashes {
         self.hashes.get(platform).cloned().unwrap_or_default()
     }

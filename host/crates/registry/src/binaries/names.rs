@@ -9,6 +9,7 @@ use super::{LockedBinary, ProviderAddress};
 use crate::requirement::Wanted;
 use crate::{About, Error};
 
+/// The address of a provider, and the alias under which a mirror or a cache may have it too.
 pub(crate) struct Names {
     pub address: ProviderAddress,
     pub alias: Option<ProviderAddress>,
@@ -38,6 +39,7 @@ impl Names {
             (None, Some(source)) => source.resolve(default_host).map_err(invalid)?,
             (None, None) => ProviderAddress::of(&wanted.package, default_host).map_err(invalid)?,
         };
+
         let has_host = wanted
             .address
             .as_ref()

@@ -1,15 +1,15 @@
 //! A second record of the installed binaries, in Terraform's data directory.
 //!
-//! Pipelines pass only that directory from one job to the next. As with Terraform, it gets a copy of each
-//! package that was downloaded, and a reference to one in a mirror or in the plugin cache.
+//! Pipelines pass only that directory from one job to the next. As with Terraform, it gets a copy
+//! of each package that was downloaded, and a reference to one in a mirror or in the plugin cache.
 //!
 //! ```text
 //! .terraform/pravo/NAMESPACE/TYPE/receipt.json
 //! .terraform/pravo/NAMESPACE/TYPE/package/
 //! ```
 //!
-//! Like any receipt, this one is not trusted. Nothing else is read from there: no hash of an archive, no
-//! schema, and no compiled code.
+//! Like any receipt, this one is not trusted. Nothing else is read from there: no hash of an
+//! archive, no schema, and no compiled code.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -21,12 +21,14 @@ use crate::{Error, Inventory, Package, files};
 
 const RECEIPT: &str = "receipt.json";
 
+/// The directory for a package's receipt and copy, below Terraform's data directory.
 fn directory(inventory: &Inventory, package: &Package) -> PathBuf {
     let data = data_directory(&inventory.root, &inventory.environment);
     data.join("pravo").join(package.short())
 }
 
-/// A pull request may have committed that directory, so it has none.
+/// The receipt of a release in Terraform's data directory. In a pull request there is none, because
+/// the pull request may have committed that directory.
 pub(super) fn receipt(inventory: &Inventory, package: &Package) -> Option<Receipt> {
     let receipt = Receipt::read_file(&directory(inventory, package).join(RECEIPT))?;
     if inventory.is_pull_request() || receipt.overridden().is_some() {
@@ -36,7 +38,8 @@ pub(super) fn receipt(inventory: &Inventory, package: &Package) -> Option<Receip
 }
 
 impl Inventory {
-    /// Makes Terraform's data directory enough for a later job to find the installed binaries.
+    /// Writes a receipt for each installed binary to Terraform's data directory, so that a later
+    /// job can find the binaries with that directory alone.
     ///
     /// # Errors
     /// If that directory cannot be written.
@@ -53,6 +56,8 @@ impl Inventory {
             };
             let place = directory(self, package);
             fs::create_dir_all(&place).map_err(Error::system("create", &place))?;
+
+            // A later job may not have pravo's cache, so a package from there is copied.
             let mut found = binary.directory.clone();
             if binary.store.holds(&found) {
                 let copy = Unpacked {
@@ -66,6 +71,7 @@ impl Inventory {
                 }
                 found = copy.directory;
             }
+
             let receipt = Receipt {
                 directory: found.strip_prefix(&self.root).unwrap_or(&found).to_owned(),
                 contents: Contents::Release(hash),
@@ -79,7 +85,8 @@ impl Inventory {
     }
 }
 
-/// A hard link would be cheaper, but it would make every other root hash the cached package again.
+/// Copies a directory recursively. Hard links would be cheaper, but would make every other root
+/// hash the cached package again.
 fn copy_tree(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir(to)?;
     for entry in fs::read_dir(from)? {

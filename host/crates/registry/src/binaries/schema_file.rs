@@ -40,6 +40,8 @@ struct Types {
     blocks: Vec<u8>,
 }
 
+/// The contents of the cache file for a schema. Its resources, data sources and ephemerals are
+/// compressed one by one, and everything else goes into the head.
 pub(crate) fn encode(mut schema: ProviderSchema) -> Result<Vec<u8>, rmp_serde::encode::Error> {
     let mut blocks = Vec::new();
     let index = Index {
@@ -71,6 +73,8 @@ fn append_types(
     Ok(entries)
 }
 
+/// Opens a cache file as a schema whose types are decoded on first use. `None` if the file is
+/// damaged or in another format.
 pub(crate) fn decode(file: &[u8]) -> Option<ProviderSchema> {
     let (schema, types) = open(file)?;
     Some(ProviderSchema {
@@ -79,6 +83,8 @@ pub(crate) fn decode(file: &[u8]) -> Option<ProviderSchema> {
     })
 }
 
+/// Checks the file's hash and format, and splits it into the schema without its types and the
+/// compressed types.
 fn open(file: &[u8]) -> Option<(ProviderSchema, Types)> {
     let (hash, mut body) = file.strip_prefix(MAGIC)?.split_first_chunk()?;
     if blake3::hash(body).as_bytes() != hash {
@@ -96,6 +102,7 @@ fn open(file: &[u8]) -> Option<(ProviderSchema, Types)> {
     })
 }
 
+/// Decodes one MessagePack value from the start of `bytes`, and advances `bytes` past it.
 fn read<T: DeserializeOwned>(bytes: &mut &[u8]) -> Option<T> {
     let mut decoder = rmp_serde::Deserializer::new(bytes);
     decoder.set_max_depth(MAX_DEPTH);
@@ -111,6 +118,7 @@ impl Types {
         }
     }
 
+    /// Decompresses and decodes the block of one type.
     fn decode(&self, entry: &Entry) -> Option<Box<ResourceSchema>> {
         let plain = lz4_flex::block::decompress(
             self.blocks.get(entry.block.clone())?,

@@ -16,6 +16,8 @@ pub(crate) struct TerraformSetup {
 }
 
 impl TerraformSetup {
+    /// Reads Terraform's CLI configuration. `default_registry` replaces the public registry for
+    /// names without a host.
     pub fn read(inventory: &Inventory, default_registry: Option<&str>) -> Result<Self, Error> {
         let config = CliConfig::read(&inventory.environment)?;
         let store = Store::new(inventory, config.plugin_cache.clone());

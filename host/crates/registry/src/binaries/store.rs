@@ -31,6 +31,7 @@ pub(crate) struct Release<'r> {
     pub platform: &'r Platform,
 }
 
+/// The user's cache of unpacked packages.
 #[derive(Clone, Debug)]
 pub(crate) struct Store {
     directory: PathBuf,
@@ -46,9 +47,11 @@ pub(crate) struct Unpacked {
 }
 
 impl Store {
+    /// Opens the cache in the user's cache directory. If there is none, or it cannot be created and
+    /// `PRAVO_CACHE_DIR` does not name it, the root's `.pravo` is used.
     pub fn new(inventory: &Inventory, plugin_cache: Option<PathBuf>) -> Self {
-        // In a container, the home directory is often not the user's. A pull request must not get its own
-        // checkout for a cache.
+        // In a container, the home directory is often not the user's. A pull request must not get
+        // its own checkout for a cache.
         let is_usable = |cache: &PathBuf| {
             inventory.is_pull_request() || can_be_created(&cache.join("providers"))
         };
@@ -67,7 +70,8 @@ impl Store {
         &self.directory
     }
 
-    /// Whether a package is in this cache itself, and not in a mirror or in Terraform's plugin cache.
+    /// Whether a package is in this cache itself, and not in a mirror or in Terraform's plugin
+    /// cache.
     pub fn holds(&self, package: &Path) -> bool {
         package.starts_with(&self.directory)
     }
@@ -82,6 +86,8 @@ impl Store {
             return Ok(hash);
         }
         let hash = listing.hash()?;
+
+        // The hash belongs to the stamp only if no file has changed while it was read.
         if Listing::read(directory)?.stamp() != listing.stamp() {
             return Err(BinaryError::system("hash", directory)(io::Error::other(
                 "it is being written to",
@@ -94,8 +100,8 @@ impl Store {
         Ok(hash)
     }
 
-    /// The `h1:` hashes that a set accepts: those in the set, and those of its archives that were
-    /// unpacked here.
+    /// The `h1:` hashes of unpacked packages that `hashes` accepts: its own `h1:` hashes, and those
+    /// of the contents of its archives that were unpacked here before.
     pub fn contents(&self, hashes: &Hashes) -> Hashes {
         let unpacked = hashes
             .iter()
@@ -120,6 +126,7 @@ impl Store {
         write_note(&note, contents).map_err(BinaryError::system("write", &note))
     }
 
+    /// The path of the file that records what the archive with this hash unpacked to.
     fn archive_note(&self, archive: PackageHash) -> PathBuf {
         self.directory
             .join(if archive.is_archive() {
@@ -139,6 +146,7 @@ impl Store {
         candidates.find(|candidate| self.is_intact(candidate))
     }
 
+    /// Whether the files in a package's directory still have its hash.
     pub fn is_intact(&self, package: &Unpacked) -> bool {
         self.hash(&package.directory)
             .is_ok_and(|found| found == package.hash)
@@ -192,6 +200,7 @@ impl Store {
         Ok(package)
     }
 
+    /// The directory for all platforms of one version, in Terraform's plugin cache if there is one.
     fn version_directory(&self, release: &Release<'_>) -> PathBuf {
         let base = self
             .plugin_cache
@@ -203,6 +212,8 @@ impl Store {
             .join(release.version.to_string())
     }
 
+    /// The directory in which a release with this hash is kept. Terraform's plugin cache has only
+    /// one for each platform, whatever the hash.
     fn place(&self, release: &Release<'_>, hash: PackageHash) -> PathBuf {
         self.version_directory(release)
             .join(match self.plugin_cache {
@@ -225,12 +236,13 @@ impl Drop for Staging {
     }
 }
 
-/// Whether a directory exists or can be created. One that exists is used even if it is read-only, because
-/// an image may come with a filled cache.
+/// Whether a directory exists or can be created. One that exists is used even if it is read-only,
+/// because an image may come with a filled cache.
 fn can_be_created(directory: &Path) -> bool {
     directory.is_dir() || files::private_directory(directory).is_ok()
 }
 
+/// Removes a directory with its contents, if it exists.
 pub(super) fn remove(directory: &Path) -> io::Result<()> {
     match fs::remove_dir_all(directory) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
@@ -238,6 +250,7 @@ pub(super) fn remove(directory: &Path) -> io::Result<()> {
     }
 }
 
+/// The hash that a note in the cache records. `None` if the note is missing or damaged.
 fn read_note(path: &Path) -> Option<PackageHash> {
     pravo_files::read_text(path, 128).ok()?.parse().ok()
 }

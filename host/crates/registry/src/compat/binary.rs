@@ -87,7 +87,7 @@ pub struct ResolvedBinary {
 }
 
 impl ResolvedBinary {
-    /// Approves the default grants and everything that it asks for.
+    /// Approves the default grants and everything that the binary asks for.
     pub fn approve(&mut self) {
         self.is_approved = true;
         self.binary.locked.approved = self.asked.clone();

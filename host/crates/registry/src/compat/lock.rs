@@ -35,7 +35,8 @@ impl Source {
         }
     }
 
-    /// This enum cannot grow, so it fails for any source that is added later.
+    /// Converts an origin to the released enum. That enum cannot grow, so this fails for the
+    /// origins that were added later.
     pub(super) fn of(origin: &Origin) -> Result<Self, NameError> {
         match origin {
             Origin::Bundled => Ok(Self::Bundled),
@@ -85,6 +86,7 @@ pub struct Locked {
 }
 
 impl Locked {
+    /// Converts an entry to its released form. Fails if [`Source`] cannot represent its origin.
     pub(super) fn of(locked: &LockedComponent) -> Result<Self, Error> {
         let LockedComponent {
             package,
@@ -110,6 +112,7 @@ impl Locked {
         })
     }
 
+    /// Converts the entry to the current form, without a manifest, a signer or named grants.
     fn entry(&self) -> Entry {
         let Self {
             package,

@@ -27,6 +27,7 @@ pub struct Options {
 }
 
 impl Options {
+    /// The resolver's context for these options. The released API always prunes the lock file.
     pub(super) fn context(&self, lock: Option<&Lock>, environment: &Environment) -> Context {
         let options = ResolveOptions {
             provider_dirs: self.provider_dirs.clone(),
@@ -58,17 +59,17 @@ pub struct Resolved {
 }
 
 impl Resolved {
-    /// What still has to be approved.
+    /// What the component asks for that is not approved yet.
     pub fn unapproved(&self) -> Capabilities {
         self.asked.beyond(&self.locked.approved)
     }
 
-    /// Approves everything that it asks for.
+    /// Approves everything that the component asks for.
     pub fn approve(&mut self) {
         self.locked.approved = self.locked.approved.union(&self.asked);
     }
 
-    /// Whether its entry is new or has changed.
+    /// Whether the component's entry in the lock file is new or has changed.
     pub fn is_new(&self) -> bool {
         self.before.as_ref() != Some(&self.locked)
     }
@@ -91,6 +92,7 @@ pub fn resolve(
         if wanted.address.is_some() && (before.is_none() || options.upgrade) {
             return Err(unknown());
         }
+
         let unsupported = |error| Error::Name {
             package: wanted.package.to_string(),
             about: About::Source,
@@ -99,6 +101,7 @@ pub fn resolve(
         if let Some(origin) = &wanted.origin {
             Source::of(origin).map_err(unsupported)?;
         }
+
         let provider = resolve_one(&context, wanted, &ComponentInstaller::new(&context, wanted))?;
         let Artifact::Component(verified) = provider.artifact else {
             return Err(unknown());
@@ -136,6 +139,7 @@ pub fn store_components(resolved: &[Resolved], root: &Path) -> Result<Lock, Erro
     for one in resolved {
         Cache::new(root).store_component(one.locked.hash, one.component.bytes())?;
     }
+
     let mut lock = Lock::new(resolved.iter().map(|one| one.locked.clone()));
     // A lock file that cannot be read has no pins to keep.
     lock.file = lock
@@ -144,7 +148,7 @@ pub fn store_components(resolved: &[Resolved], root: &Path) -> Result<Lock, Erro
     Ok(lock)
 }
 
-/// The needs that are not approved, although no `$allow` replaces them.
+/// The needs of a component that are not approved, although no `$allow` replaces them.
 fn undeclined_needs(locked: &LockedComponent, requirements: &[Requirement]) -> Capabilities {
     requirements
         .iter()

@@ -83,6 +83,7 @@ pub(super) fn find(
     {
         return Ok(Some(login));
     }
+
     for file in files(environment) {
         let config = Config::read(&file)?;
         let own = entry_for(&config.cred_helpers, server, "");
@@ -108,8 +109,8 @@ pub(super) fn find(
     Ok(None)
 }
 
-/// Docker's file, and those of Podman that exist. After `su`, the runtime directory may be that of
-/// another user.
+/// The files that may have logins: Docker's, and those of Podman that exist. After `su`, the
+/// runtime directory may be that of another user.
 fn files(environment: &Environment) -> Vec<PathBuf> {
     let named = |variable| {
         Some(
@@ -160,6 +161,7 @@ pub(super) fn is_docker_hub(host: &str) -> bool {
 }
 
 impl Config {
+    /// Reads a configuration file. One that is missing or blank has no logins.
     fn read(path: &Path) -> Result<Self, String> {
         match pravo_files::read_text(path, MAX_BYTES) {
             Ok(text) if text.trim().is_empty() => Ok(Self::default()),
@@ -177,7 +179,8 @@ impl Config {
         }
     }
 
-    /// The parser's message is left out, because it may quote a secret.
+    /// Parses a configuration, which `name` identifies in the error. The parser's message is left
+    /// out, because it may quote a secret.
     fn parse(text: &str, name: &str) -> Result<Self, String> {
         serde_json::from_str(text).map_err(|error| {
             format!(
@@ -188,6 +191,8 @@ impl Config {
         })
     }
 
+    /// The login that the file itself has for the repository `path` on `server`, without asking a
+    /// helper.
     fn stored(&self, server: &str, path: &str) -> Result<Option<Login>, String> {
         let Some(entry) = entry_for(&self.auths, server, path) else {
             return Ok(None);
@@ -222,6 +227,7 @@ impl Config {
 /// the repositories below it. Older versions of Docker wrote URLs as keys, whose paths mean
 /// nothing.
 fn entry_for<'m, T>(entries: &'m BTreeMap<String, T>, server: &str, path: &str) -> Option<&'m T> {
+    // `None` if the key does not apply. A longer prefix wins, and then an exact spelling.
     let specificity = |key: &str| {
         let after_scheme = key.split_once("://").map(|(_, rest)| rest);
         let address = after_scheme.unwrap_or(key);
@@ -248,8 +254,8 @@ fn entry_for<'m, T>(entries: &'m BTreeMap<String, T>, server: &str, path: &str) 
         .map(|(_, entry)| entry)
 }
 
-/// The default helper need not be installed. Its name often outlives Docker Desktop, or is copied
-/// into a container.
+/// Runs `docker-credential-<helper> get`, and returns its login for a server. The default helper
+/// need not be installed: its name often outlives Docker Desktop, or is copied into a container.
 fn ask_helper(
     helper: &str,
     is_default: bool,
@@ -260,6 +266,7 @@ fn ask_helper(
     if helper.contains(['/', '\\']) {
         return Err(format!("{helper:?} is not the name of a credential helper"));
     }
+
     // It does not run in the root, from which an interpreter might load code.
     let command = SecretCommand::new(&program, environment)
         .args(["get"])
@@ -277,6 +284,7 @@ fn ask_helper(
             ));
         }
     };
+
     if !status.success() {
         return if output.trim_ascii() == NOT_FOUND {
             Ok(None)
@@ -284,6 +292,7 @@ fn ask_helper(
             Err(format!("{program} ended with {status}"))
         };
     }
+
     let HelperOutput { username, secret } = serde_json::from_slice(&output)
         .map_err(|_| format!("{program} did not print JSON with Username and Secret"))?;
     if secret.is_empty() {

@@ -46,7 +46,7 @@ pub enum Error {
 }
 
 impl Error {
-    /// What the user can do about it, which may be empty.
+    /// What the user can do about this error, which may be empty.
     pub fn help(&self) -> String {
         match self {
             Self::Unreachable { .. } | Self::Network { .. } => {
@@ -77,6 +77,7 @@ impl Error {
         }
     }
 
+    /// Converts an error of the HTTP client for a request to `url`.
     pub(super) fn of_transfer(url: &Url, error: download::Error) -> Self {
         match *error.underlying() {
             download::Error::NotTls if !matches!(error, download::Error::Redirected { .. }) => {
@@ -109,7 +110,7 @@ impl Error {
     }
 }
 
-/// The body of a successful response, or the error that any other stands for.
+/// The body of a successful response. Any other response becomes an error with its status.
 pub(super) fn successful<Body>(reply: Reply<Body>) -> Result<Body, Error> {
     reply.body.map_err(|body| Error::Status {
         url: redacted(&reply.url),

@@ -94,6 +94,8 @@ pub fn is_registry_host(text: &str) -> bool {
         && Url::parse(&format!("https://{text}")).is_ok()
 }
 
+/// Whether a string may stand between the slashes of a repository's path: lower-case letters and
+/// digits, separated by `.`, `_`, `__` or dashes.
 fn is_path_component(text: &str) -> bool {
     let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
     let is_separator =
@@ -119,6 +121,7 @@ pub(crate) fn version_of(tag: &str) -> Option<Version> {
     tag.replace('_', "+").parse().ok()
 }
 
+/// Whether the host of a URL is `localhost` or a loopback address.
 pub(super) fn is_loopback(url: &Url) -> bool {
     url.host_str().is_some_and(|host| {
         host == "localhost"

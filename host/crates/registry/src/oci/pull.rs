@@ -108,8 +108,8 @@ impl Repository<'_> {
             .unwrap_or_default())
     }
 
-    /// Follows the `Link` headers of a list. There are no pages if the first one has a status in
-    /// `absent`.
+    /// Fetches all pages of a list by following its `Link` headers. There are no pages if the first
+    /// response has a status in `absent`.
     fn pages<Page: DeserializeOwned>(
         &self,
         path: &str,
@@ -132,6 +132,7 @@ impl Repository<'_> {
             let body = successful(reply)?;
             size += body.len();
             pages.push(parse(&base, &body)?);
+
             let Some(next) = next else { return Ok(pages) };
             url = resolve(&base, &next)?;
             if url.origin() != base.origin() {
@@ -147,6 +148,8 @@ impl Repository<'_> {
         ))
     }
 
+    /// Fetches a manifest by tag or digest, or returns `None` if there is none. Its hash must be
+    /// `expected` or, without that, the digest that the registry's header claims.
     fn fetch_manifest(
         &self,
         reference: &str,
@@ -160,6 +163,7 @@ impl Repository<'_> {
         if reply.status == StatusCode::NOT_FOUND {
             return Ok(None);
         }
+
         let expected = expected.or_else(|| {
             reply
                 .header("docker-content-digest")
@@ -181,6 +185,8 @@ impl Repository<'_> {
         }))
     }
 
+    /// Downloads a blob into a writer from `new_body`, and checks its size and digest against the
+    /// descriptor.
     fn fetch_blob<Body: Write>(
         &self,
         descriptor: &Descriptor,
@@ -195,6 +201,7 @@ impl Repository<'_> {
                 limit: max_bytes,
             });
         }
+
         let mut request = self.request(Method::GET, &format!("blobs/{digest}"))?;
         request.max_bytes = size;
         let new_hashing_body = || {
@@ -213,6 +220,7 @@ impl Repository<'_> {
             }
             reply => successful(reply?)?,
         };
+
         if received.size != size {
             return Err(Error::Corrupt {
                 what,

@@ -18,6 +18,8 @@ impl Repository<'_> {
         if is_present {
             return Ok(descriptor);
         }
+
+        // The registry answers the POST with the URL that the contents are then PUT to.
         let reply = self.send(self.request(Method::POST, "blobs/uploads/")?)?;
         let base = reply.url.clone();
         let location = reply.header("location").next().map(str::to_owned);

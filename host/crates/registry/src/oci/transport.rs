@@ -85,7 +85,7 @@ impl Client {
         self
     }
 
-    /// If there is a reason, fails with it instead of running a credential helper.
+    /// If `reason` is set, the client fails with it instead of running a credential helper.
     #[must_use]
     pub fn refusing_helpers(self, reason: Option<String>) -> Self {
         Self {
@@ -105,6 +105,7 @@ impl Client {
         }
     }
 
+    /// The user's login for a repository, which is looked up only once.
     fn login(&self, name: &RepositoryName) -> Result<Option<Login>> {
         if let Some(login) = self.logins.borrow().get(name) {
             return Ok(login.clone());
@@ -123,6 +124,8 @@ impl Client {
         Ok(login)
     }
 
+    /// Sends a request as it is, without adding a login, and writes the response to a writer from
+    /// `new_body`.
     fn exchange<Body: Write>(
         &self,
         request: &Request,
@@ -178,7 +181,7 @@ impl Repository<'_> {
         }
     }
 
-    /// Its name.
+    /// The repository's name.
     pub fn name(&self) -> &RepositoryName {
         &self.name
     }
@@ -211,7 +214,9 @@ impl Repository<'_> {
         self.send_into(request, &in_memory)
     }
 
-    /// Sends a request. If it goes to the registry, it is authenticated, and a refusal is an error.
+    /// Sends a request, and writes the response to a writer from `new_body`. A request to the
+    /// registry itself is authenticated, and repeated once if the registry challenges it. A refusal
+    /// is then an error.
     pub(super) fn send_into<Body: Write>(
         &self,
         mut request: Request,
@@ -221,6 +226,7 @@ impl Repository<'_> {
         if request.url.origin() != self.request(Method::GET, "")?.url.origin() {
             return client.exchange(&request, new_body);
         }
+
         request.authorization = self
             .token
             .as_deref()
@@ -240,6 +246,7 @@ impl Repository<'_> {
             }
             reply => reply?,
         };
+
         // A host that the registry redirected to must not choose where the login goes.
         if reply.status == StatusCode::UNAUTHORIZED
             && reply.is_from_origin
@@ -254,10 +261,13 @@ impl Repository<'_> {
             request.authorization = Some(authorization);
             reply = client.exchange(&request, new_body)?;
         }
+
         self.unless_refused(reply)
     }
 
-    /// The `Authorization` header that answers a challenge, if there is one.
+    /// The `Authorization` header with which to repeat the `refused` request, which may take a
+    /// request to the token service. `None` if the challenge needs a password that the user does
+    /// not have.
     fn answer(&self, challenge: Challenge, refused: &Request) -> Result<Option<String>> {
         Ok(match (challenge, self.client.login(&self.name)?) {
             (_, Some(Login::AccessToken(token))) => Some(bearer(&token)),
@@ -284,7 +294,8 @@ impl Repository<'_> {
         })
     }
 
-    /// What this client needs of the repository, and whatever else the registry asks for.
+    /// The scopes to request a token for: what this client needs of the repository, and those of
+    /// `asked` that are about something else.
     fn scopes(&self, asked: Vec<String>, refused: &Request) -> Vec<String> {
         let resource = format!("repository:{}:", self.name.path());
         let own = format!(
@@ -305,6 +316,7 @@ impl Repository<'_> {
             .collect()
     }
 
+    /// Sends a request to a token service, and returns the token in its response.
     fn fetch_token(&self, request: &Request) -> Result<String> {
         let body = successful(self.unless_refused(self.client.exchange(request, &in_memory)?)?)?;
         let response: Option<Token> = serde_json::from_slice(&body).ok();
@@ -317,6 +329,8 @@ impl Repository<'_> {
         token.ok_or_else(|| Error::protocol(&request.url, "its answer has no token"))
     }
 
+    /// Turns status 401 or 403 into an error, unless it comes from a host that the request was
+    /// redirected to.
     fn unless_refused<Body>(&self, reply: Reply<Body>) -> Result<Reply<Body>> {
         let host = self.name.host();
         match &reply.body {
@@ -344,7 +358,8 @@ impl Repository<'_> {
     }
 }
 
-/// A registry on this machine may use plain HTTP, so a proxy would see its logins.
+/// The environment with the loopback addresses added to `NO_PROXY`. A registry on this machine may
+/// use plain HTTP, so a proxy would see its logins.
 fn without_proxy_for_loopback(environment: &Environment) -> Environment {
     let own = environment
         .text("NO_PROXY")
@@ -379,6 +394,8 @@ fn token_service(registry: &Url, realm: &str) -> Result<Url> {
     ))
 }
 
+/// The request to a token service. A refresh token is posted as an OAuth 2 form. Otherwise the
+/// request is a `GET`, with the password if there is one.
 fn token_request(
     mut url: Url,
     service: Option<String>,

@@ -14,8 +14,9 @@ use crate::binaries::{LockedBinary, LockedGateway};
 use crate::requirement::Wanted;
 use crate::{Artifact, Entry, Error, Inventory, LockedComponent, Origin};
 
-/// Fills in the approvals of a new entry. They hold for another version too, so an upgrade asks only
-/// for what is new. A move to, from or between repositories asks for everything again.
+/// Fills in the approvals of an artifact's new entry from its `previous` entry. Approvals hold for
+/// another version too, so an upgrade asks only for what is new. A move to, from or between
+/// repositories asks for everything again.
 pub(super) fn carry_over(
     Context {
         options, inventory, ..
@@ -33,6 +34,7 @@ pub(super) fn carry_over(
         earlier: Grants::default(),
         renewed_hosts: Grants::default(),
     };
+
     let (asked, are_defaults_approved) = match &mut artifact {
         Artifact::Component(VerifiedComponent { locked, .. }) => {
             let previous = previous
@@ -49,6 +51,7 @@ pub(super) fn carry_over(
             )
         }
     };
+
     let is_binary = artifact.as_binary().is_some();
     let behind_gateway = if is_binary {
         wanted.behind_gateway.clone()
@@ -71,8 +74,10 @@ pub(super) fn carry_over(
     })
 }
 
-/// A new version may name a variable file or another root within an approved directory, which gives it
-/// more than that directory did. The directory then has to be approved again, together with the new need.
+/// Returns the previous entry without the approved directories that a new need would widen. A new
+/// version may name a variable file or another root within an approved directory, which gives it
+/// more than that directory did. The directory then has to be approved again, together with the new
+/// need.
 fn without_widened(
     mut previous: LockedComponent,
     needs: &Needs,
@@ -99,6 +104,8 @@ fn without_widened(
     previous
 }
 
+/// Carries the approvals of one provider over, and collects what [`ResolvedProvider`] reports about
+/// them.
 struct Carrier<'a> {
     options: &'a ResolveOptions,
     wanted: &'a Wanted,
@@ -109,8 +116,10 @@ struct Carrier<'a> {
 }
 
 impl Carrier<'_> {
-    /// The approvals that go into the new entry. One that nothing asks for may be for other tags or for
-    /// code that is yet to be merged, so only the operator can drop it.
+    /// The approvals that go into the new entry: what is `asked` for except the `unapproved` part
+    /// and, unless the operator prunes, the unused part of `before`. An approval that nothing asks
+    /// for may be for other tags or for code that is yet to be merged, so only the operator can
+    /// drop it.
     fn carry(
         &mut self,
         before: &Grants,
@@ -127,7 +136,7 @@ impl Carrier<'_> {
         }
     }
 
-    /// Returns what the instances ask for.
+    /// Sets the approvals in a component's new entry, and returns what its instances ask for.
     fn component(
         &mut self,
         locked: &mut LockedComponent,
@@ -148,6 +157,7 @@ impl Carrier<'_> {
                 asked.union(&allow.requested(&needs))
             })
         };
+
         self.notes.extend(
             instances
                 .iter()
@@ -165,7 +175,8 @@ impl Carrier<'_> {
         }
 
         if locked.source == Origin::Bundled {
-            // Its needs are approved without asking, unless they were declined before.
+            // A bundled provider's needs are approved without asking, unless they were declined
+            // before.
             let declined = previous
                 .map(|previous| previous.unapproved(&previous.needs))
                 .unwrap_or_default();
@@ -198,8 +209,8 @@ impl Carrier<'_> {
         // The approvals for what only the earlier version needed are dropped.
         let mut before = without(&previous.approved, &without(&previous.needs, &locked.needs));
 
-        // Pinned hosts, proxies and clusters come from the operator's environment and the providers'
-        // configurations, which differ between machines. So they do not count as unused.
+        // Pinned hosts, proxies and clusters come from the operator's environment and the
+        // providers' configurations, which differ between machines. So they do not count as unused.
         let pins: Vec<_> = before.net.extract_if(.., Host::is_pin).collect();
         let proxies = std::mem::take(&mut before.proxies);
         let clusters = std::mem::take(&mut before.clusters);
@@ -231,7 +242,8 @@ impl Carrier<'_> {
         };
     }
 
-    /// Returns what the instances ask for without the gateway.
+    /// Sets the approvals in a binary's new entry, and returns what its instances ask for without
+    /// the gateway. Fails if they ask for something that only the gateway can enforce.
     fn binary(
         &mut self,
         locked: &mut LockedBinary,
@@ -254,6 +266,7 @@ impl Carrier<'_> {
                 reason: "only the gateway can enforce requests; add gateway: true".to_owned(),
             });
         }
+
         let ignored = asked
             .net
             .iter()
@@ -261,6 +274,7 @@ impl Carrier<'_> {
         self.notes.extend(ignored.map(|host| {
             format!("the credential for {host} is ignored; it needs gateway: true in $allow")
         }));
+
         locked.approved = match previous {
             Some(previous) => self.carry(&previous.approved, &asked, &previous.unapproved(&asked)),
             None => Grants::default(),
@@ -293,8 +307,10 @@ impl Carrier<'_> {
         })
     }
 
-    /// Once every instance lists its hosts, no tags can lead to a well-known provider's other ones. The
-    /// listed hosts keep the logins that were approved for them under a wildcard.
+    /// The gateway's `approved` connections for the new entry. Once every instance lists its hosts,
+    /// no tags can lead to a well-known provider's other hosts, so those are noted as unused, and
+    /// dropped if the operator prunes. The listed hosts keep the logins that were approved for them
+    /// under a wildcard.
     fn connections(&mut self, approved: Grants, asked: &Capabilities) -> Grants {
         let instances = self
             .options
@@ -307,6 +323,7 @@ impl Carrier<'_> {
             return approved;
         };
         let listed = || lists.iter().copied().flatten();
+
         let mut narrowed = approved.clone();
         for host in &approved.net {
             // `net` does not replace a cluster, nor the hosts that settings name.
@@ -324,6 +341,8 @@ impl Carrier<'_> {
                 self.unused.net.insert(host.clone());
             }
         }
+
+        // A host that is now asked for only with other lists of requests gets those lists.
         for host in narrowed.net.clone() {
             if listed::is_superseded(&host, asked) {
                 narrowed.net.remove(&host);
@@ -331,6 +350,7 @@ impl Carrier<'_> {
                 self.unused.net.extend(approved.net.get(&host).cloned());
             }
         }
+
         if self.options.prune {
             narrowed
         } else {
@@ -347,8 +367,10 @@ fn without(all: &Capabilities, others: &Capabilities) -> Capabilities {
         .collect()
 }
 
-/// Whether a host in `$allow` takes the place of one in the manifest.
+/// Whether `host`, which `$allow` lists in `asked`, takes the place of `need`, one of the hosts in
+/// the manifest's `needs`.
 pub(super) fn replaces(host: &Host, need: &Host, asked: &Capabilities, needs: &Needs) -> bool {
+    // `$allow` may name a host directly where the manifest takes it from a setting.
     let is_spelled_out = need.is_template()
         && !asked.net.iter().any(Host::is_template)
         && !needs.net.iter().any(|other| other.includes(host));

@@ -15,6 +15,7 @@ use crate::{
     oci,
 };
 
+/// Finds and verifies one WebAssembly component.
 pub(crate) struct ComponentInstaller<'i> {
     context: &'i Context,
     wanted: &'i Wanted,
@@ -23,6 +24,7 @@ pub(crate) struct ComponentInstaller<'i> {
 }
 
 impl<'i> ComponentInstaller<'i> {
+    /// Finds the component's entry in the lock file, unless `$source` now names another origin.
     pub fn new(context: &'i Context, wanted: &'i Wanted) -> Self {
         let locked = context.lock.component(&wanted.package).filter(|locked| {
             wanted
@@ -77,9 +79,9 @@ impl<'i> ComponentInstaller<'i> {
         }
     }
 
-    /// The pinned component from another source. A signature is for one manifest, so a signed
-    /// component needs a registry that has that. A pull request's own pin proves nothing about where
-    /// its bytes come from.
+    /// Looks for the pinned component in the user's other sources. A signature is for one manifest,
+    /// so a signed component needs a registry that has the same manifest. `None` for a pull
+    /// request's own pin, which proves nothing about where its bytes come from.
     fn mirrored(&self, locked: &LockedComponent) -> Option<ComponentOffer> {
         let Context {
             catalog,
@@ -109,9 +111,10 @@ impl<'i> ComponentInstaller<'i> {
             })
     }
 
-    /// The intact copy in the root's cache, if it may stand in for the source. It does not for a
-    /// registry if the user's configuration demands a signature, which may have been withdrawn, or
-    /// if a pull request has chosen the component, and so may have written the copy.
+    /// The intact copy in the root's cache, if it may stand in for the source. It never does for a
+    /// single artifact such as a file. Nor does it for a registry if the user's configuration
+    /// demands a signature, which may have been withdrawn, or if a pull request has chosen the
+    /// component, and so may have written the copy.
     fn cached(
         &self,
         search: &Search<'_, ComponentOffer>,
@@ -170,6 +173,8 @@ impl<'i> ComponentInstaller<'i> {
         self.wanted.no_version(&listed(&search.places), &found)
     }
 
+    /// Judges the signatures of an offer: those in its registry or, for the cached copy of a pinned
+    /// component, the one in the root's cache. Components from elsewhere have none.
     fn check_signatures(
         &self,
         offer: &ComponentOffer,
@@ -245,6 +250,8 @@ impl Installer for ComponentInstaller<'_> {
         self.locked.map(|locked| &locked.version)
     }
 
+    /// The source that `$source` names, or else the locked one if the version is pinned, or else
+    /// the default.
     fn search(&self, is_pinned: bool) -> Result<Search<'_, ComponentOffer>, Error> {
         let pinned = match self.locked {
             Some(locked) if is_pinned => Some(&locked.source),
@@ -267,6 +274,8 @@ impl Installer for ComponentInstaller<'_> {
         Error::unknown(&self.wanted.package, &self.context.options.provider_dirs)
     }
 
+    /// Fetches a version, checks it against its pins, its signatures and its own manifest, and
+    /// builds its entry for the lock file, as yet without approvals.
     fn install(
         &self,
         search: &Search<'_, ComponentOffer>,
@@ -282,6 +291,7 @@ impl Installer for ComponentInstaller<'_> {
             .component(package)
             .and_then(|previous| previous.signer.as_ref());
         let policy = Policy::new(package, &self.context.options.signatures, previous_signer)?;
+
         let offer = match (self.fetch(search, version, pinned, &policy, notes), pinned) {
             (Ok(offer), _) => offer,
             (Err(error), Some(locked)) if !search.is_single() => {
@@ -292,6 +302,7 @@ impl Installer for ComponentInstaller<'_> {
             (Err(error), _) => return Err(error),
         };
         let hash = offer.component.hash();
+
         // Nothing in the component is trusted before these two checks.
         if let Some(locked) = pinned {
             check_pins(&offer, hash, locked)?;
@@ -303,6 +314,7 @@ impl Installer for ComponentInstaller<'_> {
             proof,
         } = self.check_signatures(&offer, &policy, pinned)?;
         notes.extend(note);
+
         // A single artifact, such as a file, has whichever version it was last built with.
         let expected = if search.is_single() {
             None
@@ -322,6 +334,8 @@ impl Installer for ComponentInstaller<'_> {
             }
             notes.push(moved.to_string());
         }
+
+        // A pinned component keeps its locked source, even if it was fetched from a mirror.
         let ComponentOffer {
             component,
             origin,
@@ -344,6 +358,7 @@ impl Installer for ComponentInstaller<'_> {
             approved: Grants::default(),
             named: Default::default(),
         };
+
         let cache = self.context.inventory.cache();
         Ok(Artifact::Component(VerifiedComponent {
             locked,
@@ -384,7 +399,8 @@ fn moved_tag(offer: &ComponentOffer, entry: &LockedComponent) -> Option<OciError
     })
 }
 
-/// The cause, if a registry did not answer. One whose certificate is not trusted did.
+/// The cause of an error, if it is that a registry did not answer. A registry whose certificate is
+/// not trusted has answered.
 fn unreachable_registry(error: &Error) -> Option<&OciError> {
     let Error::Oci { error, .. } = error else {
         return None;

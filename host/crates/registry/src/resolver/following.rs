@@ -1,7 +1,7 @@
 //! When a change of `.terraform.lock.hcl` decides the version of a provider.
 //!
-//! Bots and colleagues update that file, and `pravo init --upgrade` updates `pravo.lock`. To tell the
-//! two apart, `pravo.lock` notes the version that Terraform's file had when its own was chosen.
+//! Bots and colleagues update that file, and `pravo init --upgrade` updates `pravo.lock`. To tell
+//! the two apart, `pravo.lock` notes the version that Terraform's file had when its own was chosen.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -15,8 +15,10 @@ use crate::binaries::names::Names;
 use crate::requirement::{Wanted, wanted};
 use crate::{Entry, Error, Inventory, LockFile, Origin, Package, Requirement};
 
-/// Whether `pinned` gives way to the version that Terraform's file has `now`. `noted` is what it had
-/// before, which the lock files of earlier releases do not say.
+/// Whether `pinned` is replaced by the version that Terraform's file has `now`. `noted` is the
+/// version that it had before, which the lock files of earlier releases do not record. An upgrade
+/// in Terraform's file is followed, and a downgrade only if pravo had not gone beyond `noted`
+/// itself.
 fn gives_way(pinned: &Version, noted: Option<&Version>, now: &Version) -> bool {
     let was_upgraded = noted.is_none_or(|noted| pinned > noted);
     noted != Some(now) && (now > pinned || (now < pinned && !was_upgraded))
@@ -30,6 +32,7 @@ pub(super) struct Locks<'a> {
 }
 
 impl<'a> Locks<'a> {
+    /// Reads `.terraform.lock.hcl`, and pairs it with `own`, the contents of `pravo.lock`.
     fn read(
         inventory: &Inventory,
         own: &'a LockFile,
@@ -46,7 +49,8 @@ impl<'a> Locks<'a> {
         })
     }
 
-    /// The version in Terraform's file.
+    /// The version that Terraform's file has for a provider, under its locked address or else under
+    /// the address that the requirement names.
     pub fn terraforms_version(&self, wanted: &Wanted) -> Result<Option<&Version>, Error> {
         let pinned = Names::of(wanted, self.own.binary(&wanted.package), self.default_host)?;
         let unpinned = Names::of(wanted, None, self.default_host)?;
@@ -55,8 +59,8 @@ impl<'a> Locks<'a> {
             .find_map(|names| self.terraforms.version(&names.address, self.default_host)))
     }
 
-    /// The version that has to replace the pinned one. A component that the user has chosen has its own
-    /// versions.
+    /// The version in Terraform's file, if it has to replace the pinned one. That applies to
+    /// binaries and bundled providers. A component that the user has chosen has its own versions.
     pub fn update(&self, wanted: &Wanted) -> Result<Option<&Version>, Error> {
         let pinned = match self.own.entry(&wanted.package) {
             Some(Entry::Binary(locked)) => &locked.version,
@@ -91,8 +95,8 @@ impl Context {
         }
     }
 
-    /// Adds the version in Terraform's file to `noted`, and tells the user if that is not the one in
-    /// use. An entry of an earlier release stays as it is until its version changes.
+    /// Adds the version in Terraform's file to `noted`, and tells the user if that is not the one
+    /// in use. An entry of an earlier release stays as it is until its version changes.
     pub(super) fn note_terraforms_version(
         &self,
         wanted: &Wanted,

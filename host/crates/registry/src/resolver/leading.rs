@@ -1,7 +1,7 @@
 //! When `.terraform.lock.hcl` has to follow `pravo.lock`.
 //!
-//! A provider cannot read objects that a later version has stored with a newer schema. So if both tools use
-//! one state, an upgrade with pravo has to be an upgrade for Terraform too.
+//! A provider cannot read objects that a later version has stored with a newer schema. So if both
+//! tools use one state, an upgrade with pravo has to be an upgrade for Terraform too.
 
 use std::io;
 use std::path::Path;
@@ -13,7 +13,8 @@ use crate::launcher::{read_terraform_lock, write_terraform_lock};
 use crate::requirement::Wanted;
 use crate::{Entry, Error, Origin, Package};
 
-/// An entry of Terraform's file whose version is older than pravo's, or does not satisfy the constraints.
+/// An entry of Terraform's file whose version is older than pravo's, or does not satisfy the
+/// constraints.
 #[derive(Clone, Debug)]
 pub(super) struct LaggingEntry {
     package: Package,
@@ -21,6 +22,8 @@ pub(super) struct LaggingEntry {
 }
 
 impl Context {
+    /// The entries of `.terraform.lock.hcl` that lag behind a resolved provider, each with its
+    /// replacement. There are none unless a Terraform module requires the provider.
     pub(super) fn lagging_entries(
         &self,
         wanted: &Wanted,
@@ -30,6 +33,7 @@ impl Context {
         let (Some(locks), Some(entry)) = (self.locks_for(package)?, provider.entry()) else {
             return Ok(Vec::new());
         };
+
         let is_served = self.lock.served().contains_key(package);
         let binary = match &entry {
             Entry::Binary(locked) => Some(locked),
@@ -37,11 +41,14 @@ impl Context {
             // Its versions are not those of the provider that Terraform installs.
             Entry::Component(_) => return Ok(Vec::new()),
         };
-        // If Terraform has chosen its version after pravo, a newer one is probably not available to it.
+
+        // If Terraform has chosen its version after pravo, a newer one is probably not available to
+        // it.
         let was_chosen_later = self.lock.entry(package).map(Entry::version)
             == Some(entry.version())
             && !self.lock.terraform_versions().contains_key(package)
             && !self.upgrades(package);
+
         let names = Names::of(wanted, binary, locks.default_host)?;
         let entries = locks
             .terraforms
@@ -71,14 +78,15 @@ impl Context {
 }
 
 impl Resolution {
-    /// Whether `.terraform.lock.hcl` selects an older version of a provider, or one that the constraints
-    /// no longer allow.
+    /// Whether `.terraform.lock.hcl` selects an older version of a provider, or one that the
+    /// constraints no longer allow.
     #[doc(hidden)]
     pub fn is_ahead_of_terraform(&self) -> bool {
         !self.lagging.is_empty()
     }
 
-    /// Decides that `.terraform.lock.hcl` gets these versions, and notes them in the [lock file](Self::lock).
+    /// Decides that `.terraform.lock.hcl` gets these versions, and notes them in the [lock
+    /// file](Self::lock).
     #[doc(hidden)]
     pub fn lead_terraform(&mut self) {
         let mut noted = self.previous.terraform_versions().clone();
@@ -89,8 +97,8 @@ impl Resolution {
         self.leads_terraform = true;
     }
 
-    /// Updates `.terraform.lock.hcl` if that was [decided](Self::lead_terraform). Returns a note for each
-    /// changed entry.
+    /// Updates `.terraform.lock.hcl` if that was [decided](Self::lead_terraform). Returns a note
+    /// for each changed entry.
     ///
     /// # Errors
     /// If the file cannot be read or written.
@@ -113,6 +121,7 @@ impl Resolution {
     }
 }
 
+/// Tells the user about one changed entry of `.terraform.lock.hcl`.
 fn note(selection: &Selection) -> String {
     let about_hashes = if selection.hashes.is_empty() {
         " pravo runs another build, so the next init with Terraform or OpenTofu adds the hashes."

@@ -4,7 +4,8 @@ use pravo_model::capability::{Allow, Capabilities, Host, Needs, to_cue};
 
 use super::approval::replaces;
 
-/// The written grants that lead to a host which was approved for a setting or a login.
+/// The grants in `asked` that lead to `approved`, a host that was approved for a setting or a
+/// login.
 fn origins<'a>(approved: &Host, asked: &'a Capabilities) -> Vec<&'a Host> {
     let leads_to_it = |grant: &&Host| {
         grant.terms().tcp == approved.terms().tcp
@@ -14,7 +15,8 @@ fn origins<'a>(approved: &Host, asked: &'a Capabilities) -> Vec<&'a Host> {
     asked.net.iter().filter(leads_to_it).collect()
 }
 
-/// Such a host with each list that is now asked for, as far as its approval covers that.
+/// The `approved` host once for each list of requests that its grants now ask for, as far as the
+/// approval covers that list.
 pub(super) fn narrowed(approved: &Host, asked: &Capabilities) -> Vec<Host> {
     origins(approved, asked)
         .iter()
@@ -23,7 +25,7 @@ pub(super) fn narrowed(approved: &Host, asked: &Capabilities) -> Vec<Host> {
         .collect()
 }
 
-/// Whether such a host is now asked for only with other lists.
+/// Whether the grants that lead to an `approved` host all have another list of requests by now.
 pub(super) fn is_superseded(approved: &Host, asked: &Capabilities) -> bool {
     let origins = origins(approved, asked);
     !origins.is_empty()

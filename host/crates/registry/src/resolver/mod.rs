@@ -4,7 +4,8 @@
 //! component has one hash and a manifest, whereas a binary has hashes for each platform and is
 //! unpacked into a shared cache.
 //!
-//! What the lock file pins is never replaced, except by an upgrade or a change of `.terraform.lock.hcl`.
+//! What the lock file pins is never replaced, except by an upgrade or a change of
+//! `.terraform.lock.hcl`.
 
 mod approval;
 mod binary;
@@ -99,6 +100,8 @@ impl Resolver {
         Self::with_context(Context::new(inventory, options, lock), requirements)
     }
 
+    /// Parses the requirements, except those of reattached binaries, and decides their kinds. Fails
+    /// if a package that is named for an upgrade is not required.
     fn with_context(context: Context, requirements: &[Requirement]) -> Result<Self, Error> {
         let is_needed = |requirement: &&Requirement| {
             !requirement
@@ -113,6 +116,7 @@ impl Resolver {
             .map(with_kind)
             .collect::<Result<Vec<_>, Error>>()?;
         wanted.sort_by_key(|(kind, _)| *kind);
+
         let required: Vec<_> = wanted
             .iter()
             .map(|(_, wanted)| &wanted.package)
@@ -187,12 +191,15 @@ impl Resolver {
                 }
             });
         }
+
         let mut noted = context.lock.terraform_versions().clone();
         let mut lagging = Vec::new();
         for ((_, wanted), provider) in self.wanted.iter().zip(&mut providers) {
             context.note_terraforms_version(wanted, provider, &mut noted)?;
             lagging.extend(context.lagging_entries(wanted, provider)?);
         }
+
+        // A binary whose place a developer's own build takes keeps its entry in the lock file.
         let is_overridden = |package: &Package| {
             providers
                 .iter()
@@ -202,6 +209,8 @@ impl Resolver {
             is_overridden(&locked.package) || context.is_reattached(&locked.package)
         });
         let mut kept: Vec<_> = kept.cloned().map(Entry::Binary).collect();
+
+        // The entries of providers that are not required stay too, unless the operator prunes.
         let is_unused = |entry: &&Entry| {
             !kept.contains(entry) && providers.iter().all(|one| one.package() != entry.package())
         };
@@ -210,6 +219,7 @@ impl Resolver {
             kept.extend(unused.iter().copied().cloned());
         }
         let unused = unused.iter().map(|entry| entry.package().short()).collect();
+
         Ok(Resolution {
             providers,
             unused,
@@ -223,6 +233,7 @@ impl Resolver {
 }
 
 impl Context {
+    /// Sets up the catalog of sources and the client for OCI registries from the user's options.
     pub fn new(inventory: Inventory, options: ResolveOptions, lock: LockFile) -> Self {
         let catalog = Box::new(ConfiguredCatalog {
             inventory: inventory.clone(),
@@ -248,13 +259,15 @@ impl Context {
         }
     }
 
+    /// Whether the user has asked to upgrade this package, or all packages.
     fn upgrades(&self, package: &Package) -> bool {
         self.options.upgrade || self.options.upgraded.contains(package)
     }
 
-    /// `$source` decides the kind. Without it, a package keeps the kind that it is locked as,
-    /// except that an upgrade replaces a binary with a component if there is one. A new package is
-    /// a component if there is one. `project` has an exception for Terraform's modules.
+    /// Whether a package is installed as a component or as a binary. `$source` decides. Without it,
+    /// a package keeps the kind that it is locked as, except that an upgrade replaces a binary with
+    /// a component if there is one. A new package is a component if there is one.
+    /// [`Self::stand_in`] makes an exception for Terraform's modules.
     pub fn kind(&self, wanted: &Wanted) -> Result<Kind, Error> {
         if wanted.address.is_some()
             || self
@@ -274,6 +287,8 @@ impl Context {
         })
     }
 
+    /// Whether the package's developer is running it as a binary. A package that is locked as a
+    /// component cannot be reattached.
     fn is_reattached(&self, package: &Package) -> bool {
         self.options.reattached.contains(package) && self.lock.component(package).is_none()
     }

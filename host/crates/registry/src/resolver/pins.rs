@@ -7,8 +7,9 @@ use std::collections::BTreeSet;
 
 use pravo_model::capability::{Capabilities, Capability, Grants, Host};
 
-/// The `approved` pins of the grants that are no longer `asked` for, on the terms of the grants that
-/// replace those. A pin gets wider only through a grant that the operator has yet to approve.
+/// For each approved template that is no longer `asked` for, returns its pinned hosts on the terms
+/// of the template that replaces it. A pin gets wider only through a grant that the operator has
+/// yet to approve.
 pub(super) fn renewed(approved: &Grants, asked: &Capabilities) -> BTreeSet<Host> {
     let old = templates(approved, asked);
     let new = templates(asked, approved);
@@ -34,12 +35,14 @@ pub(super) fn renewed(approved: &Grants, asked: &Capabilities) -> BTreeSet<Host>
     renewed
 }
 
+/// The templates for hosts that are in `all`, but not in `except`.
 fn templates<'a>(all: &'a Grants, except: &'a Grants) -> Vec<&'a Host> {
     let hosts = all.net.difference(&except.net);
     hosts.filter(|host| host.is_template()).collect()
 }
 
-/// The most similar template for the same setting, unless there is a tie.
+/// The one of `others` that is most similar to `template` and takes its host from the same setting.
+/// `None` if there is a tie.
 fn closest<'a>(template: &Host, others: &[&'a Host]) -> Option<&'a Host> {
     let candidates = || {
         others
@@ -63,7 +66,8 @@ fn source(template: &Host) -> Option<(&str, bool)> {
     ))
 }
 
-/// Whether two grants differ in more than their lists, and in how many rules they differ.
+/// How different two grants are, for comparison: first whether they differ in more than their lists
+/// of requests, and then in how many rules those lists differ.
 fn distance(one: &Host, other: &Host) -> (bool, usize) {
     let rules = match (&one.terms().requests, &other.terms().requests) {
         (Some(ours), Some(theirs)) => ours.symmetric_difference(theirs).count(),

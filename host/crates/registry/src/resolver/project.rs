@@ -38,8 +38,9 @@ impl Context {
         }
     }
 
-    /// Decides between a bundled provider and its original, unless `$source`, `pravo.lock` or the
-    /// user's options already have.
+    /// Decides whether a bundled provider takes the place of its original for a Terraform module.
+    /// `None` if there is nothing to decide or to report, as when `$source`, `pravo.lock` or the
+    /// user's options have already decided.
     pub(super) fn stand_in(&self, wanted: &Wanted) -> Result<Option<StandIn>, Error> {
         let package = &wanted.package;
         let upgrades = self.upgrades(&wanted.package);
@@ -60,6 +61,7 @@ impl Context {
         let Some(Manifest { version, .. }) = bundled::manifest(package)? else {
             return Ok(None);
         };
+
         let unused = |why: String| {
             Some(StandIn {
                 is_used: false,
@@ -91,8 +93,8 @@ impl Context {
         })
     }
 
-    /// `.terraform/providers`, if Terraform has installed this version there. A pull request may
-    /// have committed that directory.
+    /// `.terraform/providers` as a source, if Terraform has installed this version there for a
+    /// module. `None` in a pull request, which may have committed that directory.
     pub(super) fn installed_by_terraform<'s>(
         &'s self,
         package: &Package,

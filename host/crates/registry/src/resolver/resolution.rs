@@ -20,15 +20,17 @@ use crate::{
 pub struct Resolution {
     /// Components first, and then sorted by package.
     pub providers: Vec<ResolvedProvider>,
-    /// The names of the locked providers and modules that neither the specification nor the state requires.
+    /// The names of the locked providers and modules that neither the specification nor the state
+    /// requires.
     pub unused: Vec<String>,
-    /// Whether those are dropped.
+    /// Whether the unused entries are dropped from the lock file.
     pub(super) prune: bool,
-    /// Entries that stay unchanged, because they are unused or a developer's own build takes their place.
+    /// Entries that stay unchanged, because they are unused or a developer's own build takes their
+    /// place.
     pub(super) kept: Vec<Entry>,
     pub(super) previous: LockFile,
     pub(super) lagging: Vec<LaggingEntry>,
-    /// Whether those entries of Terraform's lock file are to be updated.
+    /// Whether the `lagging` entries of Terraform's lock file are to be updated.
     pub(super) leads_terraform: bool,
 }
 
@@ -66,7 +68,8 @@ impl Resolution {
     }
 
     /// Replaces the modules of the [lock file](Self::lock), which are otherwise those of the
-    /// previous one. Unless it is pruned, it keeps the pins that none of these replaces.
+    /// previous one. Previous modules that none of these replaces are listed in `unused`, and stay
+    /// unless the lock file is pruned.
     pub fn set_modules(
         &mut self,
         mut of_cue: BTreeMap<String, LockedModule>,
@@ -157,7 +160,7 @@ pub struct VerifiedComponent {
 }
 
 impl ResolvedProvider {
-    /// Its package.
+    /// The provider's package.
     pub fn package(&self) -> &Package {
         match &self.artifact {
             Artifact::Component(verified) => &verified.locked.package,
@@ -165,7 +168,7 @@ impl ResolvedProvider {
         }
     }
 
-    /// Its entry for the lock file. A development override has none.
+    /// The provider's entry for the lock file. A development override has none.
     pub fn entry(&self) -> Option<Entry> {
         match &self.artifact {
             Artifact::Component(verified) => Some(Entry::Component(verified.locked.clone())),
@@ -183,7 +186,7 @@ impl ResolvedProvider {
         }
     }
 
-    /// What it asks for that is not approved.
+    /// What the provider asks for that is not approved.
     pub fn unapproved(&self) -> Capabilities {
         match &self.artifact {
             Artifact::Component(verified) => verified.locked.unapproved(&self.asked),
@@ -206,7 +209,7 @@ impl ResolvedProvider {
             .unwrap_or_default()
     }
 
-    /// Approves its signer and everything that it asks for.
+    /// Approves the provider's signer and everything that the provider asks for.
     pub fn approve(&mut self) {
         self.are_defaults_approved = true;
         match &mut self.artifact {
@@ -231,7 +234,7 @@ impl ResolvedProvider {
         }
     }
 
-    /// Whether the root's cache has an intact copy of its schema.
+    /// Whether the root's cache has an intact copy of the provider's schema.
     pub fn has_schema(&self) -> bool {
         match &self.artifact {
             Artifact::Component(verified) => verified.cache.schema(verified.locked.hash).is_some(),
@@ -239,8 +242,8 @@ impl ResolvedProvider {
         }
     }
 
-    /// Adds it to the root's cache, where other commands load it from. `schema` is needed unless it
-    /// [has one](Self::has_schema).
+    /// Adds the provider to the root's cache, from which other commands load it. `schema` is needed
+    /// unless the cache [has one](Self::has_schema).
     ///
     /// # Errors
     /// If it asks for something that is not approved, or the cache cannot be written.

@@ -26,11 +26,13 @@ pub(crate) enum Preference {
 }
 
 impl Preference {
+    /// Whether a version may be chosen for a requirement.
     fn admits(self, version: &Version, wanted: &Wanted) -> bool {
         wanted.fits(version)
             && (matches!(self, Self::Highest) || version.pre.is_empty() || wanted.has_constraints())
     }
 
+    /// Orders two versions so that the preferred one is the greater.
     fn compare(self, one: &Version, other: &Version) -> Ordering {
         match self {
             Self::Highest => one.cmp(other),
@@ -54,7 +56,8 @@ pub(super) fn keep<Offer>(
     Ok(locked.clone())
 }
 
-/// Insists on the version in `.terraform.lock.hcl`, as Terraform does.
+/// Returns `version`, which `.terraform.lock.hcl` has. As in Terraform, it is an error if that
+/// version does not satisfy the constraints or is not available.
 pub(super) fn inherit<Offer>(
     wanted: &Wanted,
     search: &Search<'_, Offer>,
@@ -103,6 +106,7 @@ pub(super) fn choose<I: Installer>(
     if available.is_empty() {
         return Err(installer.not_found(search));
     }
+
     match inherited {
         Some(version) if available.contains(&version) => {
             notes.push(format!("the version was taken from {TERRAFORM_LOCK}"));
@@ -113,6 +117,7 @@ pub(super) fn choose<I: Installer>(
         )),
         None => {}
     }
+
     let best = available
         .iter()
         .filter(|version| admits(version))

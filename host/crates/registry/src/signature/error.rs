@@ -54,6 +54,7 @@ impl SignatureError {
         }
     }
 
+    /// What the user can do about this error.
     pub(crate) fn help(&self) -> &'static str {
         match self {
             Self::File { .. } => {

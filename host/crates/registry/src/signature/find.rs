@@ -27,8 +27,9 @@ pub(super) enum Signature {
     },
 }
 
-/// Some registries answer 403 for a tag that does not exist. So a refusal of one form is an error
-/// only if there is no signature in the other.
+/// Fetches the signatures of the manifest `subject`, from its referrers and from the tag
+/// `sha256-HEX.sig`. Some registries answer 403 for a tag that does not exist. So a refusal of one
+/// form is an error only if there is no signature in the other.
 pub(super) fn signatures(
     repository: &Repository<'_>,
     subject: ContentHash,
@@ -36,6 +37,8 @@ pub(super) fn signatures(
     let mut refusal = None;
     let mut referrers = unless_refused(repository.referrers(subject), &mut refusal)?;
     let tagged = repository.manifest(&format!("sha256-{}.sig", subject.hex()));
+
+    // Bundles come first, because only a limited number of referrers is examined.
     referrers.sort_by_key(|referrer| {
         !referrer
             .artifact_type
@@ -62,6 +65,7 @@ pub(super) fn signatures(
     {
         return Err(refusal);
     }
+
     let fetch = |layer: Descriptor| {
         let bytes = repository.blob(&layer, MAX_BYTES)?;
         Ok(if layer.media_type == SIMPLE_SIGNING {

@@ -15,7 +15,7 @@ const MAX_DESCRIBED: usize = 5;
 const NOT_SIGNED: &str = "not signed";
 const NO_PINNED_SIGNER: &str = "not verified: pravo.lock pins no signer";
 
-/// What is expected of one package.
+/// Which signatures one package needs, according to the user's settings and the lock file.
 pub(crate) struct Policy<'p> {
     package: &'p Package,
     settings: &'p SignatureSettings,
@@ -25,7 +25,8 @@ pub(crate) struct Policy<'p> {
     previous: Option<&'p Signer>,
 }
 
-/// The signer to pin.
+/// The outcome of judging a component's signatures: the signer to pin, and whether that needs
+/// approval.
 pub(crate) struct Verdict {
     pub signer: Option<Signer>,
     pub is_approved: bool,
@@ -54,8 +55,8 @@ impl Verdict {
 }
 
 impl SignatureSettings {
-    /// Whether a package may have a signer, or none, without a new approval if `approved` is the
-    /// signer that it had.
+    /// Whether a package whose approved signer is `approved` may change to `signer` without a new
+    /// approval. `None` stands for an unsigned package.
     ///
     /// # Errors
     /// If a configured key cannot be read.
@@ -78,6 +79,8 @@ impl SignatureSettings {
 struct Findings(Vec<Result<Signer, Problem>>);
 
 impl<'p> Policy<'p> {
+    /// The policy for a package whose signer in the lock file is `previous`. Fails if a configured
+    /// key cannot be read.
     pub fn new(
         package: &'p Package,
         settings: &'p SignatureSettings,
@@ -98,7 +101,8 @@ impl<'p> Policy<'p> {
         self.settings.required || !self.configured.is_empty()
     }
 
-    /// Judges a component that is not from a registry.
+    /// Judges a component that is not from a registry, and so has no signature. If it had a signer
+    /// before, losing that needs approval.
     pub fn judge_local(&self, from: &str, is_bundled: bool) -> Result<Verdict, Error> {
         if self.settings.required && !is_bundled {
             return Err(SignatureError::NotFromRegistry {
@@ -109,8 +113,8 @@ impl<'p> Policy<'p> {
         Ok(Verdict::new(None, self.previous.is_none()))
     }
 
-    /// Fetches, verifies and judges the signatures of a manifest. `is_pinned` is true if it is the
-    /// locked one.
+    /// Fetches, verifies and judges the signatures of a manifest. `is_pinned` is true if that
+    /// manifest is the locked one.
     pub fn judge(
         &self,
         repository: &Repository<'_>,
@@ -120,7 +124,8 @@ impl<'p> Policy<'p> {
     ) -> Result<Verdict, Error> {
         let signatures = find::signatures(repository, manifest.digest);
         let is_optional = self.previous.is_none() && !self.is_enforced();
-        // Otherwise a lock file would become outdated as soon as somebody adds a signature.
+        // A pinned component without a signer stays that way. Otherwise a lock file would become
+        // outdated as soon as somebody adds a signature.
         if is_pinned && is_optional {
             let is_unsigned = signatures.is_ok_and(|signatures| signatures.is_empty());
             let note = if is_unsigned {
@@ -138,6 +143,7 @@ impl<'p> Policy<'p> {
                 "not verified: its signatures cannot be looked up: {error}"
             )));
         }
+
         let signatures = signatures.map_err(|error| OciError::from(error).of(self.package))?;
         let anchors = self.anchors().map_err(|error| error.of(self.package))?;
         let findings = Findings(
@@ -149,6 +155,8 @@ impl<'p> Policy<'p> {
         let verdict = self
             .decide(&findings, from.to_owned(), is_pinned)
             .map_err(|error| error.of(self.package))?;
+
+        // The chosen signer's signature is kept, so that it can be verified without the registry.
         let chosen = findings.0.iter().zip(signatures).find(|(finding, _)| {
             finding.is_ok() && finding.as_ref().ok() == verdict.signer.as_ref()
         });
@@ -192,6 +200,7 @@ impl<'p> Policy<'p> {
         if is_accepted {
             return Ok(());
         }
+
         let expected = if self.configured.is_empty() {
             String::new()
         } else {
@@ -209,6 +218,8 @@ impl<'p> Policy<'p> {
         .of(self.package))
     }
 
+    /// What signatures are verified against: the configured keys, the pinned key and the trusted
+    /// root.
     fn anchors(&self) -> Result<Anchors, SignatureError> {
         let configured = self.configured.iter().filter_map(|trusted| {
             if let Trusted::Key(key) = trusted {
@@ -228,6 +239,9 @@ impl<'p> Policy<'p> {
         )
     }
 
+    /// Chooses the signer to pin among the verified signatures, or refuses the component. The
+    /// signer in the lock file is preferred, then one that needs no approval, and then any that is
+    /// allowed.
     fn decide(
         &self,
         findings: &Findings,
@@ -246,6 +260,7 @@ impl<'p> Policy<'p> {
         {
             return Ok(Verdict::new(self.previous, true));
         }
+
         let best = allowed
             .iter()
             .find(|signer| self.is_approved(signer))
@@ -278,6 +293,8 @@ impl<'p> Policy<'p> {
         }
     }
 
+    /// Whether the user's configuration accepts a signer. If it names none, every signer is
+    /// accepted.
     fn is_allowed(&self, signer: &Signer) -> bool {
         self.configured.is_empty()
             || self
@@ -294,8 +311,9 @@ impl<'p> Policy<'p> {
             .join(" or ")
     }
 
-    /// A configured signer needs no approval, unless it replaces one that the same rule does not
-    /// cover. So a pattern lets a workflow's identity change with each release.
+    /// Whether a signer needs no approval. That holds for a configured signer, unless it replaces
+    /// one that the same rule does not cover. So a pattern lets a workflow's identity change with
+    /// each release.
     fn is_approved(&self, signer: &Signer) -> bool {
         self.configured.iter().any(|trusted| {
             trusted.accepts(signer)
@@ -307,6 +325,7 @@ impl<'p> Policy<'p> {
 }
 
 impl Findings {
+    /// Lists what was found, without repetitions, for a message.
     fn describe(&self) -> String {
         let describe = |finding: &Result<Signer, Problem>| {
             finding.as_ref().map_or_else(Problem::to_string, |signer| {

@@ -26,6 +26,7 @@ pub(crate) struct Proof {
 }
 
 impl Proof {
+    /// Writes the proof to the root's cache, under the digest of its manifest.
     pub fn store(&self, cache: &Cache) -> Result<(), Error> {
         let path = cache.signature_path(ContentHash::of(&self.manifest));
         let bytes = rmp_serde::to_vec(self)
@@ -33,7 +34,7 @@ impl Proof {
         cache.store(&path, &[&bytes])
     }
 
-    /// Returns `None` if it is missing or damaged.
+    /// Reads the cached proof for an entry's manifest. `None` if the proof is missing or damaged.
     pub(super) fn read(cache: &Cache, locked: &LockedComponent) -> Option<Self> {
         rmp_serde::from_slice(
             &files::read(&cache.signature_path(locked.manifest?), MAX_BYTES).ok()?,

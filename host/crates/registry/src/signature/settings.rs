@@ -99,6 +99,7 @@ impl SignatureSettings {
         keys.chain(&self.trusted_root)
     }
 
+    /// Resolves the paths of the keys and of the trusted root against `directory`.
     pub(crate) fn resolve_paths(&mut self, directory: &Path) {
         let keys = self.signers.iter_mut().filter_map(|rule| {
             if let Trusted::Key(path) = &mut rule.signer {
@@ -129,6 +130,7 @@ impl SignatureSettings {
 }
 
 impl Trusted {
+    /// Whether a signer has this key, or has this issuer and an identity that matches the pattern.
     pub fn accepts(&self, signer: &Signer) -> bool {
         match (self, signer) {
             (Self::Key(trusted), Signer::Key { key }) => trusted == key,

@@ -67,6 +67,8 @@ impl PublicKey {
         })
     }
 
+    /// Whether `signature` is a valid signature of `message` by this key, in any scheme that cosign
+    /// uses.
     pub(super) fn has_signed(&self, message: &[u8], signature: &SignatureBytes) -> bool {
         let key = DerPublicKey::new(self.der.clone());
         // Depending on its version and options, cosign uses these instead of the usual scheme of

@@ -50,6 +50,7 @@ pub(super) struct Anchors {
 }
 
 impl Anchors {
+    /// Loads the trusted root in a file or, without one, that of Sigstore's public instance.
     pub fn new(keys: Vec<PublicKey>, trusted_root: Option<&Path>) -> Result<Self, SignatureError> {
         let (verifier, policy) = match trusted_root {
             Some(path) => settings::read(path, load_root)?,
@@ -78,6 +79,8 @@ impl Anchors {
         }
     }
 
+    /// Verifies a Sigstore bundle, whose statement must be a signature of the manifest `subject`,
+    /// and returns the signer.
     fn verify_bundle(&self, bytes: &[u8], subject: ContentHash) -> Result<Signer, Problem> {
         let bundle =
             Bundle::from_json(str::from_utf8(bytes).map_err(unreadable)?).map_err(unreadable)?;
@@ -94,6 +97,7 @@ impl Anchors {
         if text_at(&statement, "/subject/0/digest/sha256") != Some(&subject.hex()) {
             return Err(Problem::OtherSubject);
         }
+
         match self.key(&envelope.pae(), &envelope.signature.sig) {
             Some(signer) => Ok(signer),
             None if bundle.signing_certificate().is_some() => {
@@ -103,6 +107,8 @@ impl Anchors {
         }
     }
 
+    /// Verifies a signature in cosign's older form, whose payload must name the manifest `subject`,
+    /// and returns the signer. The signature and any certificate are among the annotations.
     fn verify_simple(
         &self,
         payload: &[u8],
@@ -117,6 +123,7 @@ impl Anchors {
         {
             return Err(Problem::OtherSubject);
         }
+
         let signature = annotations
             .get("dev.cosignproject.cosign/signature")
             .ok_or_else(|| unreadable("its annotation is missing"))?;
@@ -126,6 +133,7 @@ impl Anchors {
         ) {
             return Ok(signer);
         }
+
         let certificate = annotations
             .get("dev.sigstore.cosign/certificate")
             .filter(|text| !text.is_empty())
@@ -139,6 +147,7 @@ impl Anchors {
         )
     }
 
+    /// The configured or pinned key that has signed a message, if any.
     fn key(&self, message: &[u8], signature: &SignatureBytes) -> Option<Signer> {
         self.keys
             .iter()
@@ -146,6 +155,8 @@ impl Anchors {
             .map(|key| Signer::Key { key: key.clone() })
     }
 
+    /// Verifies a keyless signature against the trusted root, and returns the identity in its
+    /// certificate.
     fn keyless(&self, artifact: Artifact<'_>, bundle: &Bundle) -> Result<Signer, Problem> {
         let result = self
             .verifier
@@ -162,8 +173,9 @@ impl Anchors {
     }
 }
 
-/// A private instance of Sigstore may run without either kind of log. Only the root can waive them,
-/// never a signature.
+/// Parses a trusted root into a verifier and the checks that it applies. A private instance of
+/// Sigstore may run without either kind of log. Only the root can waive those checks, never a
+/// signature.
 fn load_root(json: &str) -> Result<(Verifier, VerificationPolicy), String> {
     let root = TrustedRoot::from_json(json)
         .map_err(|error| format!("it is not a trusted root: {error}"))?;

@@ -55,7 +55,8 @@ pub(crate) struct ConfiguredCatalog {
 }
 
 impl ConfiguredCatalog {
-    /// The provider directories take precedence over a mapped namespace, and that over the locked
+    /// Where a component without a `$source` comes from, unless that is the bundle. The provider
+    /// directories take precedence over a mapped namespace, and a mapped namespace over the locked
     /// repository.
     fn default_origin(&self, package: &Package) -> Result<Option<Origin>, Error> {
         if ProviderDirectories::new(package, self).has_provider()? {
@@ -131,6 +132,7 @@ impl Catalog for ConfiguredCatalog {
                 .into_iter()
                 .map(|directory| open(&Location::FilesystemMirror(directory), &all))
         };
+
         let mut search = Search {
             package,
             places: mirrors(self.provider_dirs.clone()).collect(),
@@ -139,9 +141,12 @@ impl Catalog for ConfiguredCatalog {
         if search.has_provider()? {
             return Ok(search);
         }
+
         if let Some((file, methods)) = &config.installation {
             let default_host = &terraform.default_host;
             let exclusion = config.overruled_exclusion(&all, default_host);
+
+            // The remark is withdrawn below if a `direct` method serves the provider.
             search.remark = Some(format!(
                 "{} allows no registry for it",
                 exclusion.unwrap_or(file).display()
@@ -165,6 +170,7 @@ impl Catalog for ConfiguredCatalog {
             }
             return Ok(search);
         }
+
         search.places.extend(mirrors(implied_mirrors(
             &self.inventory.environment,
             &self.inventory.root,

@@ -35,6 +35,7 @@ impl<'s> ProviderDirectories<'s> {
         Ok(!self.files()?.is_empty())
     }
 
+    /// The component's file for each version in any of the directories.
     fn files(&self) -> Result<BTreeMap<Version, PathBuf>, Error> {
         let mut files = BTreeMap::new();
         for directory in self.directories {
@@ -77,6 +78,8 @@ impl fmt::Display for ProviderDirectories<'_> {
     }
 }
 
+/// The subdirectories of a provider's directory that are named after a version and have a
+/// component, each with the path of that component.
 fn versions_in(directory: &Path) -> Result<Vec<(Version, PathBuf)>, Error> {
     let entries = match fs::read_dir(directory) {
         Ok(entries) => entries,

@@ -28,6 +28,7 @@ impl<'s> ComponentFile<'s> {
         }
     }
 
+    /// The contents of the file, which is read on first use.
     fn component(&self) -> Result<&Component, Error> {
         if let Some(component) = self.contents.get() {
             return Ok(component);

@@ -143,6 +143,7 @@ impl OciError {
         }
     }
 
+    /// What the user can do about this error, which may be empty.
     pub(crate) fn help(&self) -> String {
         match self {
             Self::Registry(error) => error.help(),
@@ -189,6 +190,7 @@ impl Release {
         Ok(None)
     }
 
+    /// The layer that holds the component. Fails unless that is the manifest's only layer.
     pub fn component(&self) -> Result<&Descriptor, OciError> {
         let found = match &self.fetched.manifest.layers[..] {
             [layer] if layer.media_type == LAYER => return Ok(layer),

@@ -39,7 +39,7 @@ pub enum Origin {
 text_form!(Origin);
 
 impl Origin {
-    /// The path of the component file, if this is one.
+    /// The path of the component, if the origin is a file.
     pub fn file(&self, root: &Path) -> Option<PathBuf> {
         if let Self::File(written) = self {
             Some(file::path(root, written))
@@ -48,7 +48,7 @@ impl Origin {
         }
     }
 
-    /// The repository, if this is one.
+    /// The repository, if the origin is an OCI registry.
     pub fn repository(&self) -> Option<&RepositoryName> {
         if let Self::Oci(name) = self {
             Some(name)

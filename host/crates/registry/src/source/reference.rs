@@ -37,6 +37,7 @@ impl Inventory {
             None => tag.map_or(Selector::Newest, Selector::Tag),
         };
         let name: RepositoryName = name.unwrap_or(tagged).parse().map_err(failure)?;
+
         let client = UserSettings::read_in(&self.environment)
             .map_err(failure)?
             .oci
@@ -60,6 +61,8 @@ impl Inventory {
     }
 }
 
+/// Fetches the manifest that a selector names. For the newest version, a release is preferred to
+/// any pre-release. `address` names the manifest in messages.
 fn find(
     repository: &Repository<'_>,
     selector: &Selector<'_>,

@@ -33,7 +33,7 @@ impl<'s, Offer> Search<'s, Offer> {
         }
     }
 
-    /// See [`Source::is_single`].
+    /// Whether the only source is a single artifact. See [`Source::is_single`].
     pub fn is_single(&self) -> bool {
         match &self.places[..] {
             [Place(sources)] => sources.iter().all(|source| source.is_single()),
@@ -41,7 +41,7 @@ impl<'s, Offer> Search<'s, Offer> {
         }
     }
 
-    /// See [`Source::is_oci`].
+    /// Whether any source is a repository of components in an OCI registry.
     pub fn is_oci(&self) -> bool {
         self.places
             .iter()
@@ -49,6 +49,7 @@ impl<'s, Offer> Search<'s, Offer> {
             .any(|source| source.is_oci())
     }
 
+    /// Whether any place has some version of the provider.
     pub fn has_provider(&self) -> Result<bool, Error> {
         for place in &self.places {
             if !place.versions(self.package, |_| true)?.available.is_empty() {
@@ -104,6 +105,8 @@ impl<Offer> fmt::Display for Search<'_, Offer> {
 }
 
 impl<Offer> Place<'_, Offer> {
+    /// Collects the versions of this place's sources, and stops once `is_enough` accepts one. The
+    /// first error is returned only if no version was found.
     fn versions(
         &self,
         package: &Package,
@@ -129,6 +132,8 @@ impl<Offer> Place<'_, Offer> {
         }
     }
 
+    /// The offer of the first source that has a version. If none has, the first error is returned,
+    /// if there was one.
     fn fetch(
         &self,
         package: &Package,

@@ -12,7 +12,8 @@ pub struct ModuleAddress {
 }
 
 impl ModuleAddress {
-    /// Returns `None` for a source of any other form.
+    /// Parses a module's source as a registry address. Returns `None` for a source of any other
+    /// form.
     pub fn parse(text: &str) -> Option<Self> {
         let (host, namespace, name, system) = match text.split('/').collect::<Vec<_>>()[..] {
             [namespace, name, system] => (None, namespace, name, system),
@@ -61,11 +62,12 @@ impl fmt::Display for ModuleAddress {
     }
 }
 
-/// The two hosts that have a shorthand for Git are never registries.
+/// Whether a host can be a registry. The two hosts that have a shorthand for Git never are.
 fn is_registry(host: &str) -> bool {
     host.contains('.') && !["github.com", "bitbucket.org"].contains(&host)
 }
 
+/// Whether a string is a valid namespace or name of a module.
 fn is_name(text: &str) -> bool {
     let inner = ['-', '_'];
     (1..=64).contains(&text.len())

@@ -151,6 +151,7 @@ impl ModuleClient {
             .map_err(|error| self.explain(&error))?;
         let Pointer { document, header } =
             pointer.ok_or_else(|| self.unknown(address, &format!("version {version} of it")))?;
+
         let download = document
             .json::<Download>()
             .ok()
@@ -167,6 +168,7 @@ impl ModuleClient {
                 })?;
             return Ok(ModuleLocation::Archive { url, needs_token });
         }
+
         let location = download.map(|download| download.location).or(header);
         let missing = || {
             self.explain(
@@ -240,6 +242,8 @@ impl ModuleClient {
         Login::new(self.host(address), &self.config)
     }
 
+    /// The URL of `path` below the module's own in its registry. The first call for a host
+    /// discovers the service.
     fn endpoint(&mut self, address: &ModuleAddress, path: &str) -> Result<Url, Diagnostic> {
         let service = match self.services.get(self.host(address)) {
             Some(service) => service.clone(),
@@ -252,6 +256,8 @@ impl ModuleClient {
             .map_err(|error| Diagnostic::error("module.registry", format!("{address}: {error}")))
     }
 
+    /// The base URL of `modules.v1` for a module's host, from a `host` block or else from the
+    /// host's `/.well-known/terraform.json`.
     fn discover(&self, address: &ModuleAddress) -> Result<Url, Diagnostic> {
         let host = self.host(address);
         let no_registry = |reason: &str| {
@@ -265,6 +271,7 @@ impl ModuleClient {
             )
             .with_help(help)
         };
+
         // The missing file may be the one that keeps this machine away from public registries.
         if let Some((variable, file)) = &self.config.missing {
             return Err(no_registry(&format!(
@@ -272,6 +279,7 @@ impl ModuleClient {
                 file.display()
             )));
         }
+
         let url = Url::parse(&format!("https://{host}/.well-known/terraform.json"))
             .map_err(|_| no_registry("it is not a host name"))?;
         if let Some(service) = self.config.module_services.get(host) {
@@ -284,6 +292,7 @@ impl ModuleClient {
                 no_registry(&format!("its host block does not have a URL for {SERVICE}"))
             });
         }
+
         let unannounced = || {
             no_registry(&format!(
                 "it does not announce {SERVICE} in /.well-known/terraform.json"
@@ -299,6 +308,8 @@ impl ModuleClient {
             .map_err(|error| self.explain(&error))
     }
 
+    /// The error for a module or a version that the registry does not have. `what` completes "has
+    /// no".
     fn unknown(&self, address: &ModuleAddress, what: &str) -> Diagnostic {
         let summary = format!(
             "cannot find the module {address}: the registry {} has no {what}",
@@ -308,6 +319,7 @@ impl ModuleClient {
             .with_help("check the source and, if the module is private, the token for that host")
     }
 
+    /// Converts a failed request to a diagnostic, with help that fits modules.
     fn explain(&self, error: &BinaryError) -> Diagnostic {
         let help = match error {
             BinaryError::Network { .. } => {
@@ -347,6 +359,7 @@ fn meta_content(page: &str) -> Option<String> {
         .map(|content| content.replace("&amp;", "&"))
 }
 
+/// The attributes in the text of an HTML tag, by their names in lower case.
 fn attributes(mut text: &str) -> BTreeMap<String, &str> {
     let mut found = BTreeMap::new();
     while let Some((name, rest)) = text.split_once('=') {

@@ -23,7 +23,7 @@ impl Stamps {
         Self(cache_directory(environment).map(|cache| cache.join("modules/stamps")))
     }
 
-    /// Whoever can write to this directory can pass off other files as verified.
+    /// The directory of the stamps. Whoever can write to it can pass off other files as verified.
     pub fn directory(&self) -> Option<&Path> {
         self.0.as_deref()
     }

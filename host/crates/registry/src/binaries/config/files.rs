@@ -6,7 +6,8 @@ use pravo_files::Environment;
 
 use crate::binaries::environment::{absolute_path, base_directory, in_home};
 
-/// The variable that names the only file to read, and that file.
+/// The variable that names the only configuration file to read, and the path in that variable.
+/// `None` if no such variable is set.
 pub(super) fn named(environment: &Environment) -> Option<(&'static str, PathBuf)> {
     ["TF_CLI_CONFIG_FILE", "TERRAFORM_CONFIG"]
         .into_iter()
@@ -34,7 +35,7 @@ pub(super) fn default(environment: &Environment) -> Vec<PathBuf> {
     main(environment).into_iter().chain(more).collect()
 }
 
-/// Every file that is read, if it exists.
+/// The paths of all configuration files that pravo tries to read. They need not exist.
 pub(crate) fn all(environment: &Environment) -> Vec<PathBuf> {
     match named(environment) {
         Some((_, path)) => vec![environment.working_directory().join(path)],
@@ -45,6 +46,8 @@ pub(crate) fn all(environment: &Environment) -> Vec<PathBuf> {
     }
 }
 
+/// The main configuration file: `~/.tofurc` or `~/.terraformrc` if one exists, and otherwise
+/// `tofurc` in OpenTofu's XDG directory.
 fn main(environment: &Environment) -> Option<PathBuf> {
     let in_xdg = || Some(opentofu_directory(environment, "XDG_CONFIG_HOME")?.join("tofurc"));
     existing_in_home(environment, ".tofurc")
@@ -52,7 +55,7 @@ fn main(environment: &Environment) -> Option<PathBuf> {
         .or_else(in_xdg)
 }
 
-/// The file in which a new setting would take effect.
+/// Names the configuration file in which a new setting would take effect, for a help text.
 pub fn name_for_messages(environment: &Environment) -> String {
     match named(environment) {
         Some((variable, path)) => format!("{}, which {variable} names", path.display()),
@@ -75,6 +78,7 @@ pub fn implied_mirrors(environment: &Environment, root: &Path) -> Vec<PathBuf> {
     mirrors.extend(
         opentofu_directory(environment, "XDG_DATA_HOME").map(|directory| directory.join("plugins")),
     );
+
     if cfg!(target_os = "macos") {
         let plugins = "Library/Application Support/io.terraform/plugins";
         mirrors.extend(
@@ -96,11 +100,13 @@ pub fn implied_mirrors(environment: &Environment, root: &Path) -> Vec<PathBuf> {
                 .map(|base| base.join("terraform/plugins")),
         );
     }
+
     mirrors.retain(|mirror| mirror.is_dir());
     mirrors
 }
 
-/// OpenTofu uses an XDG directory only if its variable is set.
+/// OpenTofu's directory below the XDG base directory in `variable`. OpenTofu has no default for
+/// that variable, so this is `None` unless it holds an absolute path.
 fn opentofu_directory(environment: &Environment, variable: &str) -> Option<PathBuf> {
     absolute_path(environment, variable).map(|base| base.join("opentofu"))
 }

@@ -8,7 +8,7 @@ use std::ops::Range;
 
 const MAX_DEPTH: usize = 32;
 
-/// What is wrong, and at which byte.
+/// A mistake in a configuration file, and the byte offset at which it is.
 #[derive(Debug)]
 pub(super) struct Invalid {
     pub offset: usize,
@@ -34,11 +34,12 @@ enum Value {
 }
 
 impl Item {
-    /// The bytes from its key to the end of its value.
+    /// The bytes from the item's key to the end of its value.
     pub fn range(&self) -> Range<usize> {
         self.offset..self.end
     }
 
+    /// An error that points at this item's key.
     pub fn invalid(&self, reason: impl ToString) -> Invalid {
         Invalid {
             offset: self.offset,
@@ -72,16 +73,19 @@ impl Item {
         }
     }
 
+    /// The member of this block with a key. If the key is repeated, the last member counts.
     pub fn get(&self, key: &str) -> Result<Option<&Item>, Invalid> {
         Ok(self.members()?.iter().rfind(|member| member.key == key))
     }
 
+    /// Like [`Item::get`], but a missing member is an error.
     pub fn require(&self, key: &str) -> Result<&Item, Invalid> {
         self.get(key)?
             .ok_or_else(|| self.invalid(format!("{} needs the argument {key}", self.key)))
     }
 }
 
+/// Parses a whole file, in HCL or in JSON, into its top-level items.
 pub(super) fn parse(text: &str) -> Result<Vec<Item>, Invalid> {
     let mut parser = Parser {
         rest: text,
@@ -115,7 +119,7 @@ impl Parser<'_> {
         }
     }
 
-    /// The next character after white space and comments.
+    /// Skips white space and comments, and returns the next character without consuming it.
     fn peek(&mut self) -> Option<char> {
         loop {
             self.rest = self.rest.trim_start();
@@ -133,6 +137,8 @@ impl Parser<'_> {
         }
     }
 
+    /// Consumes `sign` if it is the next character after white space and comments. Returns whether
+    /// it was.
     fn eat(&mut self, sign: char) -> bool {
         self.peek();
         let Some(rest) = self.rest.strip_prefix(sign) else {
@@ -142,6 +148,7 @@ impl Parser<'_> {
         true
     }
 
+    /// Consumes the closing bracket `sign`, or fails if something else comes next.
     fn close(&mut self, sign: char) -> Result<(), Invalid> {
         if self.eat(sign) {
             Ok(())
@@ -150,6 +157,7 @@ impl Parser<'_> {
         }
     }
 
+    /// Parses members up to a closing brace, which is not consumed, or to the end of the file.
     fn members(&mut self, depth: usize) -> Result<Vec<Item>, Invalid> {
         let mut members = Vec::new();
         while self.peek().is_some_and(|next| next != '}') {
@@ -159,7 +167,7 @@ impl Parser<'_> {
         Ok(members)
     }
 
-    /// `key = value`, or `key label… { … }`.
+    /// Parses `key = value`, or `key label… { … }`.
     fn member(&mut self, depth: usize) -> Result<Item, Invalid> {
         let offset = self.offset();
         let key = self.name("a name")?;
@@ -171,6 +179,8 @@ impl Parser<'_> {
         }
         let value = self.value(&key, depth + labels.len())?;
         let end = self.offset();
+
+        // Each label wraps the value in one more object: `a "b" { … }` is `a = { b = { … } }`.
         let value = labels.into_iter().rfold(value, |value, (offset, key)| {
             Value::Object(vec![Item {
                 key,
@@ -187,6 +197,8 @@ impl Parser<'_> {
         })
     }
 
+    /// Parses an object, a list, a string or a bare word. The elements of a list get `key` as their
+    /// key.
     fn value(&mut self, key: &str, depth: usize) -> Result<Value, Invalid> {
         if depth > MAX_DEPTH {
             Err(self.expected(&format!("at most {MAX_DEPTH} levels of nesting")))
@@ -214,6 +226,7 @@ impl Parser<'_> {
         }
     }
 
+    /// Parses a quoted string or a bare word. `what` says in the error what was expected.
     fn name(&mut self, what: &str) -> Result<String, Invalid> {
         if self.peek() == Some('"') {
             return self.string();
@@ -230,6 +243,7 @@ impl Parser<'_> {
         Ok(word.to_owned())
     }
 
+    /// Parses a quoted string, with JSON's escape sequences.
     fn string(&mut self) -> Result<String, Invalid> {
         let mut strings = serde_json::Deserializer::from_str(self.rest).into_iter::<String>();
         let text = strings

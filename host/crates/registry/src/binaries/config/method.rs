@@ -29,7 +29,10 @@ pub struct Method {
 }
 
 impl Method {
+    /// Reads one block of `provider_installation`, such as `network_mirror { … }`. `path` resolves
+    /// the directory of a filesystem mirror.
     pub(super) fn read(block: &Item, path: impl Fn(&str) -> PathBuf) -> Result<Self, Invalid> {
+        // `argument` is the member that gives the location, which the loop below skips.
         let (location, argument) = match block.key.as_str() {
             "filesystem_mirror" => (
                 Location::FilesystemMirror(path(block.require("path")?.text()?)),
@@ -53,6 +56,7 @@ impl Method {
                 )));
             }
         };
+
         let mut method = Self {
             location,
             include: Vec::new(),
@@ -80,6 +84,7 @@ impl Method {
                 }
             }
         }
+
         if let Location::OciMirror(template) = &method.location
             && let Some(variable) = template.missing_variable(&method.include)
         {
@@ -91,17 +96,20 @@ impl Method {
         Ok(method)
     }
 
-    /// Whether it serves a provider that is known under these addresses.
+    /// Whether this method installs a provider that is known under these addresses: `include` is
+    /// empty or matches one of them, and `exclude` matches none.
     pub fn serves(&self, addresses: &[&ProviderAddress], default_host: &str) -> bool {
         (self.include.is_empty() || any_matches(&self.include, addresses, default_host))
             && !self.excludes(addresses, default_host)
     }
 
+    /// Whether `exclude` matches one of the addresses.
     pub fn excludes(&self, addresses: &[&ProviderAddress], default_host: &str) -> bool {
         any_matches(&self.exclude, addresses, default_host)
     }
 }
 
+/// Whether any of the patterns matches any of the addresses.
 fn any_matches(patterns: &[Pattern], addresses: &[&ProviderAddress], default_host: &str) -> bool {
     patterns.iter().any(|pattern| {
         addresses
@@ -117,6 +125,7 @@ pub struct RepositoryTemplate(String);
 impl RepositoryTemplate {
     const VARIABLES: [&str; 3] = ["${hostname}", "${namespace}", "${type}"];
 
+    /// Reads a template, and checks that it yields a valid repository name for an example address.
     fn read(item: &Item) -> Result<Self, Invalid> {
         let template = Self(item.text()?.to_owned());
         let example = template.fill(["example.com", "namespace", "type"]);
@@ -132,10 +141,12 @@ impl RepositoryTemplate {
             .map_err(|error| item.invalid(error))
     }
 
+    /// The name of the repository that has a provider.
     pub fn expand(&self, address: &ProviderAddress) -> String {
         self.fill(address.parts())
     }
 
+    /// Replaces the variables with a host, a namespace and a type, in that order.
     fn fill(&self, values: [&str; 3]) -> String {
         Self::VARIABLES
             .into_iter()
@@ -145,7 +156,8 @@ impl RepositoryTemplate {
             })
     }
 
-    /// A variable without which different providers would be installed from one repository.
+    /// A variable that the template lacks, although `include` allows any value for that part of the
+    /// address. Different providers would then be installed from one repository.
     fn missing_variable(&self, include: &[Pattern]) -> Option<&'static str> {
         let parts: [fn(&Pattern) -> &str; 3] = [
             |one| one.host.as_deref().unwrap_or_default(),
@@ -163,6 +175,7 @@ impl RepositoryTemplate {
     }
 }
 
+/// Reads the `url` of a network mirror, which must use HTTPS.
 fn base_url(item: &Item) -> Result<Url, Invalid> {
     let url = Url::parse(item.text()?)
         .ok()
@@ -194,6 +207,7 @@ impl Pattern {
         })
     }
 
+    /// Parses a pattern that is already in lower case.
     fn parse(text: &str) -> Option<Self> {
         let label = |part: &str| (part == "*" || is_label(part)).then(|| part.to_owned());
         let mut parts = text.rsplitn(3, '/');
@@ -210,6 +224,8 @@ impl Pattern {
         })
     }
 
+    /// Whether the pattern matches an address. A pattern without a host matches the public
+    /// registries and the default one.
     fn matches(&self, address: &ProviderAddress, default_host: &str) -> bool {
         let fits = |pattern: &str, part: &str| pattern == "*" || pattern == part;
         let host_fits = match &self.host {

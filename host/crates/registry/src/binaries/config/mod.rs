@@ -28,6 +28,7 @@ use crate::lock_file::position;
 /// The size limit of a file.
 const MAX_BYTES: u64 = 4 << 20;
 
+/// The settings of all configuration files and environment variables together.
 #[derive(Default)]
 pub(crate) struct CliConfig {
     /// The methods of `provider_installation`, and the file that has the block.
@@ -51,6 +52,7 @@ pub(crate) struct CliConfig {
 }
 
 impl CliConfig {
+    /// Reads the configuration files, and then the environment variables, which take precedence.
     pub fn read(environment: &Environment) -> Result<Self, Error> {
         let mut config = Self::default();
         if let Some((variable, path)) = files::named(environment) {
@@ -69,11 +71,14 @@ impl CliConfig {
                 config.fill_from(other);
             }
         }
+
         config.plugin_cache =
             resolved_path(environment, "TF_PLUGIN_CACHE_DIR").or(config.plugin_cache);
         let is_on = |variable| environment.text(variable) == Some("true");
         config.requires_signatures = is_on("OPENTOFU_ENFORCE_GPG_VALIDATION");
         config.refuses_expired_keys = is_on("OPENTOFU_ENFORCE_GPG_EXPIRATION");
+
+        // In the name of `TF_TOKEN_<host>`, `__` stands for a dash and `_` for a dot.
         let tokens = environment.variables().filter_map(|(name, token)| {
             Some((name.to_str()?.strip_prefix("TF_TOKEN_")?, token.to_str()?))
         });
@@ -85,16 +90,16 @@ impl CliConfig {
         Ok(config)
     }
 
-    /// The directory of a development override. A key without a host means Terraform's host, so
-    /// that one also matches OpenTofu's.
+    /// The directory of a provider's development override. A key without a host is parsed with
+    /// Terraform's host, so a key with that host also matches a provider on OpenTofu's.
     pub fn override_of(&self, address: &ProviderAddress) -> Option<&PathBuf> {
         self.overrides
             .get(address)
             .or_else(|| self.overrides.get(&address.terraform_alias()?))
     }
 
-    /// An overruled file that keeps a provider away from its registry. A private name stays
-    /// private, whichever file says so.
+    /// The path of the overruled file, if its `direct` block excludes the provider. A private name
+    /// is kept away from public registries, whichever file says so.
     pub fn overruled_exclusion(
         &self,
         addresses: &[&ProviderAddress],
@@ -123,7 +128,7 @@ impl CliConfig {
         add_missing(&mut self.services, other.services);
     }
 
-    /// Adds a file, and returns whether it exists.
+    /// Adds the settings of a file to this configuration. Returns whether the file exists.
     fn read_file(&mut self, path: &Path, environment: &Environment) -> Result<bool, Error> {
         let text = match pravo_files::read_text(path, MAX_BYTES) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
@@ -142,6 +147,8 @@ impl CliConfig {
             })
     }
 
+    /// Adds the settings in `text`, the contents of `file`. Settings that pravo does not use are
+    /// ignored.
     fn add_file(
         &mut self,
         text: &str,
@@ -152,6 +159,7 @@ impl CliConfig {
             normal_host(&item.key)
                 .ok_or_else(|| item.invalid(format!("{:?} is not a host name", item.key)))
         };
+
         for item in hcl::parse(text)?.iter().flat_map(Item::blocks) {
             match item.key.as_str() {
                 "plugin_cache_dir" => {
@@ -175,6 +183,7 @@ impl CliConfig {
                         if let Some(url) = services.get("providers.v1")? {
                             self.services.insert(host(block)?, url.text()?.to_owned());
                         }
+
                         let modules = services.get("modules.v1")?.map(Item::text).transpose()?;
                         if let Some(host) = normal_host(&block.key) {
                             self.module_services
@@ -188,6 +197,8 @@ impl CliConfig {
         Ok(())
     }
 
+    /// Adds the methods and development overrides of a `provider_installation` block. Only one such
+    /// block is allowed in all files.
     fn add_installation(
         &mut self,
         item: &Item,

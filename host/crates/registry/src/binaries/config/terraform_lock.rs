@@ -15,6 +15,7 @@ use crate::lock_file::position;
 
 pub const TERRAFORM_LOCK: &str = pravo_protected::names::TERRAFORM_LOCK;
 
+/// The provider entries of `.terraform.lock.hcl`.
 #[derive(Default)]
 pub struct TerraformLock(Vec<Entry>);
 
@@ -29,7 +30,7 @@ struct Entry {
     range: Range<usize>,
 }
 
-/// Another version for an entry.
+/// The version, with its hashes, that is to replace the one in a provider's entry.
 #[derive(Clone, Debug)]
 pub struct Selection {
     pub address: ProviderAddress,
@@ -39,7 +40,9 @@ pub struct Selection {
 }
 
 impl Selection {
-    /// The block in Terraform's layout. Its constraints are only a reminder, and are dropped if outdated.
+    /// The text of the provider's block in Terraform's layout, without the word `provider`. The
+    /// entry's `constraints` are only a reminder, and are dropped if they do not allow the new
+    /// version.
     fn block(&self, constraints: Option<&str>) -> String {
         let Self {
             address,
@@ -83,6 +86,7 @@ impl TerraformLock {
         })
     }
 
+    /// Parses the `provider` blocks of a lock file.
     fn parse(text: &str) -> Result<Self, Invalid> {
         let mut entries = Vec::new();
         for item in hcl::parse(text)?
@@ -91,12 +95,13 @@ impl TerraformLock {
         {
             for block in item.members()? {
                 // pravo cannot install a provider whose address or version it cannot read, so such
-                // an entry is about another one.
+                // an entry is of no use to it.
                 let (Ok(address), Ok(version)) =
                     (block.key.parse(), block.require("version")?.text()?.parse())
                 else {
                     continue;
                 };
+
                 let listed = block
                     .get("hashes")?
                     .map(Item::elements)
@@ -108,6 +113,7 @@ impl TerraformLock {
                         .filter_map(|hash| hash.text().ok()?.parse().ok())
                         .collect()
                 });
+
                 entries.push(Entry {
                     address,
                     version,
@@ -128,6 +134,8 @@ impl TerraformLock {
         let Self(entries) = Self::parse(text).map_err(|invalid| invalid.reason)?;
         let line_end = if text.contains("\r\n") { "\r\n" } else { "\n" };
         let mut text = text.to_owned();
+
+        // Going backwards keeps the ranges of the remaining entries valid.
         for entry in entries.into_iter().rev() {
             if let Some(selection) = selections.iter().find(|one| one.address == entry.address) {
                 let block = selection.block(entry.constraints.as_deref());
@@ -137,8 +145,8 @@ impl TerraformLock {
         Ok(text)
     }
 
-    /// The entries of a provider. Each tool writes its own host for a name without one, so the
-    /// public hosts count for the default registry too.
+    /// The address and version of each entry for a provider. Each tool writes its own host for a
+    /// name without one, so entries on the public hosts count for the default registry too.
     pub fn versions(
         &self,
         address: &ProviderAddress,
@@ -157,7 +165,8 @@ impl TerraformLock {
             .collect()
     }
 
-    /// The version of a provider, preferably for this very host.
+    /// The locked version of a provider. An entry with exactly this address is preferred to one on
+    /// another public host.
     pub fn version(&self, address: &ProviderAddress, default_host: &str) -> Option<&Version> {
         self.versions(address, default_host)
             .into_iter()
@@ -174,7 +183,8 @@ impl TerraformLock {
             .as_ref()
     }
 
-    /// A note that says how an accepted package with the hashes `found` compares with this file.
+    /// A note for the user on whether an accepted package, whose hashes are `found`, matches this
+    /// file. `None` if the file has no hashes for this version under any host.
     pub fn comparison(
         &self,
         address: &ProviderAddress,

@@ -26,6 +26,7 @@ use crate::requirement::Wanted;
 use crate::source::{Archive, BinaryOffer, Payload, Search};
 use crate::{Artifact, Entry, Error};
 
+/// Finds, verifies and unpacks one of Terraform's providers.
 pub(crate) struct BinaryInstaller<'i> {
     context: &'i Context,
     wanted: &'i Wanted,
@@ -40,6 +41,7 @@ pub(crate) struct BinaryInstaller<'i> {
 }
 
 impl<'i> BinaryInstaller<'i> {
+    /// Determines the provider's address, and finds its previous entry for that address.
     pub fn new(
         context: &'i Context,
         wanted: &'i Wanted,
@@ -98,6 +100,8 @@ impl<'i> BinaryInstaller<'i> {
         }
     }
 
+    /// Wraps an unpacked package as an artifact, after checking that it has an executable. `hash`
+    /// is `None` for a development override.
     fn artifact(
         &self,
         locked: LockedBinary,
@@ -118,8 +122,9 @@ impl<'i> BinaryInstaller<'i> {
         Ok(Artifact::Binary(binary))
     }
 
-    /// Returns the package for this platform, and the address that it was found under. Unless it is
-    /// pinned, its hashes are added to `entry`.
+    /// Returns the package for this platform, and the address that it was found under. A package
+    /// that is already installed or cached is reused. If one has to be fetched and the version is
+    /// not pinned, its hashes replace those of `entry`.
     fn package(
         &self,
         search: &Search<'_, BinaryOffer>,
@@ -146,6 +151,7 @@ impl<'i> BinaryInstaller<'i> {
             notes.push(format!("from {}", package.directory.display()));
             return Ok((self.names.address.clone(), package));
         }
+
         let may_pin = !is_pinned || self.context.options.platforms.contains(&platform);
         let expected = verify::Request {
             version: &entry.version,
@@ -162,6 +168,7 @@ impl<'i> BinaryInstaller<'i> {
             Some(found) => found,
             None => self.fetch_first(search, &self.names, &expected)?,
         };
+
         notes.push(match (&offer.payload, &offer.signer) {
             (payload, Some(key)) => format!("from {payload}, signed by key {key}"),
             (payload @ Payload::Archive(Archive::Remote(_) | Archive::Oci { .. }), None) => {
@@ -176,9 +183,10 @@ impl<'i> BinaryInstaller<'i> {
         Ok((offer.address, package))
     }
 
-    /// The same version from the configured sources, if a new entry would otherwise be locked to
-    /// Terraform's registry only because Terraform has installed it here. Every other checkout would then
-    /// download it from there, which nobody has chosen.
+    /// Fetches the same version from the configured sources, if a new entry would otherwise be
+    /// locked to Terraform's registry only because Terraform has installed the provider here. Every
+    /// other checkout would then download it from that registry, which nobody has chosen. `None` if
+    /// that is not the case, or if the fetch fails.
     fn instead_of_terraforms(
         &self,
         search: &Search<'_, BinaryOffer>,
@@ -196,6 +204,7 @@ impl<'i> BinaryInstaller<'i> {
         if self.previous.is_some() || installed.is_none() || !is_under_alias() {
             return Ok(None);
         }
+
         let configured =
             context
                 .catalog
@@ -211,8 +220,8 @@ impl<'i> BinaryInstaller<'i> {
         Ok(found.ok())
     }
 
-    /// The package that the root has used so far, if it is still the locked one. A pull request may
-    /// have written the receipt.
+    /// The package that the root has used so far, if it is intact and `entry` still pins it. `None`
+    /// in a pull request, which may have written the receipt.
     fn installed(&self, entry: &LockedBinary) -> Option<Unpacked> {
         let root = &self.context.inventory.root;
         let receipt = Receipt::find(&self.context.inventory, &entry.package)?;
@@ -281,6 +290,8 @@ impl Installer for BinaryInstaller<'_> {
         self.previous.as_ref().map(|previous| &previous.version)
     }
 
+    /// Reads `.terraform.lock.hcl` on first use, and returns its version of the provider. A file
+    /// that cannot be read is ignored, with a note.
     fn inherited_version(&self, notes: &mut Vec<String>) -> Option<Version> {
         let unusable = |reason: &String| {
             notes.push(format!(
@@ -297,6 +308,8 @@ impl Installer for BinaryInstaller<'_> {
             .cloned()
     }
 
+    /// The directory that `dev_overrides` names for the provider, as a binary with the version
+    /// 0.0.0 and no hash.
     fn development_override(
         &self,
         notes: &mut Vec<String>,
@@ -316,8 +329,9 @@ impl Installer for BinaryInstaller<'_> {
         .map(Some)
     }
 
-    /// What Terraform has installed comes first. If its version is inherited, no other source has
-    /// to be asked for versions.
+    /// The sources of the binary. What Terraform has installed in the root comes first. If the
+    /// version is inherited from Terraform, that is the only source, so no other has to be asked
+    /// for versions.
     fn search(&self, is_pinned: bool) -> Result<Search<'_, BinaryOffer>, Error> {
         let context = self.context;
         let package = &self.wanted.package;
@@ -354,6 +368,8 @@ impl Installer for BinaryInstaller<'_> {
         }
     }
 
+    /// Obtains the package of a version, and builds its entry for the lock file, with hashes for
+    /// this platform and for those that `--platform` names.
     fn install(
         &self,
         search: &Search<'_, BinaryOffer>,
@@ -366,15 +382,18 @@ impl Installer for BinaryInstaller<'_> {
         if is_pinned && let Some(pinned) = previous {
             entry.hashes.clone_from(&pinned.hashes);
         }
+
         let (address, package) = self.package(search, &mut entry, is_pinned, notes)?;
         notes.extend(self.inherited.get().and_then(|inherited| {
             inherited.comparison(&address, version, &entry.hashes_of(&Platform::current()))
         }));
+
         // A new entry records the address that the package was found under, because the two public
         // registries build some providers separately.
         if previous.is_none() {
             entry.source = address;
         }
+
         // An upgrade that finds the locked package again changes nothing.
         if !is_pinned
             && let Some(previous) = previous
@@ -383,6 +402,7 @@ impl Installer for BinaryInstaller<'_> {
         {
             entry.hashes.clone_from(&previous.hashes);
         }
+
         let names = Names::of(self.wanted, Some(&entry), &self.terraform.default_host)?;
         for platform in &self.context.options.platforms {
             self.add_platform(&names, &mut entry, platform)?;
@@ -396,6 +416,7 @@ impl Installer for BinaryInstaller<'_> {
                 "no longer locked for {platform}: --platform {platform} adds it"
             ));
         }
+
         self.artifact(entry, package.directory, Some(package.hash))
     }
 }

@@ -47,8 +47,9 @@ struct Expected<'s> {
 }
 
 impl Expected<'_> {
-    /// Checks the hashes that are known so far. A set with an `h1:` hash cannot fail before the
-    /// package is unpacked.
+    /// Checks a package against the hashes of its source, of Terraform's lock file and of
+    /// `pravo.lock`. `archive` and `contents` are its `zh:` and `h1:` hashes, as far as they are
+    /// known yet.
     fn check(&self, archive: Option<PackageHash>, contents: Option<PackageHash>) -> Result<()> {
         let from = self.from.clone();
         if !self.published.is_empty()
@@ -79,8 +80,8 @@ impl Expected<'_> {
         Ok(())
     }
 
-    /// The hash to report if a package matches none of `expected`. `None` if the package matches, or
-    /// if that cannot be told before it is unpacked.
+    /// The hash to report if a package matches none of `expected`. `None` if the package matches,
+    /// or if that cannot be told before it is unpacked.
     fn mismatch(
         &self,
         expected: &Hashes,
@@ -136,6 +137,7 @@ impl BinaryInstaller<'_> {
                 }
             }
         }
+
         let unavailable = || BinaryError::Unavailable {
             version: version.clone(),
             platform: platform.clone(),
@@ -152,6 +154,8 @@ impl BinaryInstaller<'_> {
             version: request.version,
             platform: request.platform,
         };
+
+        // A directory has no archive to hash, so only the hashes of contents can be compared.
         let locked = match offer.payload {
             Payload::Directory(_) => store.contents(request.locked),
             Payload::Archive(_) => request.locked.clone(),
@@ -163,6 +167,7 @@ impl BinaryInstaller<'_> {
                 platform: release.platform.clone(),
             });
         }
+
         let published = offer
             .hashes
             .get(release.platform)
@@ -178,6 +183,7 @@ impl BinaryInstaller<'_> {
             locked,
             terraform,
         };
+
         let (package, archive) = match &offer.payload {
             Payload::Directory(directory) => (
                 Unpacked {
@@ -203,6 +209,8 @@ impl BinaryInstaller<'_> {
     ) -> Result<(Unpacked, Option<PackageHash>)> {
         let store = &self.terraform.store;
         let staging = store.stage(release)?;
+
+        // Nothing is downloaded if the cache has a package that passes the checks.
         let cached = |hash: &PackageHash| {
             let package = store.find(release, &[*hash].into())?;
             let archive = hash.is_archive().then_some(*hash);
@@ -214,6 +222,7 @@ impl BinaryInstaller<'_> {
         if let Some(found) = expected.published.iter().rev().find_map(cached) {
             return Ok(found);
         }
+
         if !matches!(archive, Archive::Local(_)) {
             (self.progress)(&format!(
                 "Downloading {} {} for {}",
@@ -234,6 +243,8 @@ impl BinaryInstaller<'_> {
                 downloaded.map_err(|error| BinaryError::Oci(Box::new(error)))?
             }
         };
+
+        // The archive's own hash is checked before anything is unpacked.
         let packed = file
             .rewind()
             .and_then(|()| ContentHash::of_stream(&file))
@@ -243,6 +254,7 @@ impl BinaryInstaller<'_> {
         if let Some(found) = cached(&packed) {
             return Ok(found);
         }
+
         archive::unpack(&file, &expected.from, &staging.directory)?;
         let contents = store.hash(&staging.directory)?;
         if expected.check(Some(packed), Some(contents)).is_err() {
@@ -252,6 +264,7 @@ impl BinaryInstaller<'_> {
         }
         drop(file);
         expected.check(Some(packed), Some(contents))?;
+
         store.note_archive(packed, contents)?;
         Ok((store.commit(&staging, release, contents)?, Some(packed)))
     }

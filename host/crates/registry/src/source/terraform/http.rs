@@ -21,6 +21,7 @@ use crate::binaries::error::{BinaryError, Result, printable};
 const MAX_DOCUMENT: u64 = 16 << 20;
 const TERRAFORM_GET: &str = "x-terraform-get";
 
+/// The HTTP client for Terraform's registries and mirrors.
 pub struct Http(Client);
 
 /// The host whose token a request carries, if the user has one.
@@ -72,6 +73,7 @@ impl From<download::Document> for Document {
 }
 
 impl Document {
+    /// Parses the body as JSON.
     pub fn json<T: DeserializeOwned>(&self) -> Result<T> {
         let text = pravo_files::decode_text(self.body.clone())
             .map_err(|error| self.invalid(&error.to_string()))?;
@@ -83,6 +85,7 @@ impl Document {
         })
     }
 
+    /// The error for a response that does not follow the protocol.
     pub fn invalid(&self, reason: &str) -> BinaryError {
         BinaryError::Answer {
             url: shown(&self.url),
@@ -92,6 +95,7 @@ impl Document {
 }
 
 impl Http {
+    /// Creates a client with the timeout and the number of retries that Terraform's variables set.
     pub fn new(environment: &Environment) -> Self {
         let number = |name| {
             environment
@@ -118,8 +122,8 @@ impl Http {
         found(url, login, response.map(Document::from))
     }
 
-    /// Like [`Http::get`], but accepts status 204 too. A request to another server than a registry
-    /// logs in with `.netrc`.
+    /// Asks a URL where a module is. Like [`Http::get`], but accepts status 204 too. Without a
+    /// registry's `login`, the request logs in with `.netrc`.
     pub fn pointer(&self, url: &Url, login: Option<Login<'_>>) -> Result<Option<Pointer>> {
         let token = match login {
             Some(login) if is_https(url) => login.token,
@@ -140,7 +144,8 @@ impl Http {
                         document: document.into(),
                     })
                 }
-                // `get` treats status 204 as an error, so the request is repeated to read its header.
+                // `get` treats status 204 as an error, so the request is repeated to read its
+                // header.
                 Err(error) if has_status(&error, StatusCode::NO_CONTENT) => {
                     self.exchange_pointer(url, token)
                 }
@@ -150,6 +155,8 @@ impl Http {
         found(url, login, response)
     }
 
+    /// Sends a `GET` for which any successful status is accepted, and keeps the header
+    /// `X-Terraform-Get`.
     fn exchange_pointer(
         &self,
         url: &Url,
@@ -278,6 +285,7 @@ pub fn join_verified(base: &Url, reference: &str) -> Result<Url> {
     })
 }
 
+/// Resolves a reference in the response from `base`, and fails unless `is_allowed` accepts the URL.
 fn join_if(base: &Url, reference: &str, is_allowed: impl Fn(&Url) -> bool) -> Result<Url> {
     let invalid = |reason| BinaryError::Answer {
         url: shown(base),
@@ -293,6 +301,7 @@ fn join_if(base: &Url, reference: &str, is_allowed: impl Fn(&Url) -> bool) -> Re
     }
 }
 
+/// Converts an error of the HTTP client for a request to `url`.
 fn failure(url: &Url, error: download::Error) -> BinaryError {
     match error {
         download::Error::File { doing, path, error } => BinaryError::System { doing, path, error },

@@ -51,6 +51,8 @@ impl Listed {
 }
 
 impl NetworkMirror<'_> {
+    /// Fetches the provider's document `<file>.json`, with the token for the mirror's host. `None`
+    /// if there is none.
     fn get(&self, file: &str) -> Result<Option<Document>> {
         let origin = self.base.origin().ascii_serialization();
         let login = Login::new(origin.trim_start_matches("https://"), self.config);
@@ -87,6 +89,7 @@ impl Source<BinaryOffer> for NetworkMirror<'_> {
         let Some(listed) = archives.get(&platform.to_string()) else {
             return Ok(None);
         };
+
         let lists_hashes = listed
             .hashes
             .as_ref()
@@ -102,6 +105,8 @@ impl Source<BinaryOffer> for NetworkMirror<'_> {
             .iter()
             .filter_map(|(platform, listed)| Some((platform.parse().ok()?, listed.known_hashes())));
         let hashes = hashes.filter(|(_, hashes)| !hashes.is_empty()).collect();
+
+        // Plain HTTP is allowed only for an archive that has a hash to be checked against.
         let url = if listed.known_hashes().is_empty() {
             join(&document.url, &listed.url)
         } else {

@@ -62,6 +62,7 @@ impl Source<BinaryOffer> for OciMirror<'_> {
                 "is not an index with the artifact type {INDEX_TYPE}"
             )));
         }
+
         let entries: Vec<_> = index
             .manifests
             .iter()
@@ -74,6 +75,7 @@ impl Source<BinaryOffer> for OciMirror<'_> {
                 .ok_or_else(|| invalid(&format!("lists a missing manifest for {platform}")))?,
             _ => return Err(invalid(&format!("has several manifests for {platform}"))),
         };
+
         let archives: Vec<_> = target
             .manifest
             .layers
@@ -85,6 +87,7 @@ impl Source<BinaryOffer> for OciMirror<'_> {
                 "does not have exactly one layer of type {ARCHIVE_TYPE} for {platform}"
             )));
         };
+
         let hashes = [(
             platform.clone(),
             [PackageHash::Archive(layer.digest)].into(),
@@ -104,6 +107,7 @@ impl Source<BinaryOffer> for OciMirror<'_> {
     }
 }
 
+/// Whether an entry of the index is the provider's manifest for a platform.
 fn is_target(entry: &Descriptor, platform: &Platform) -> bool {
     entry.artifact_type.as_deref() == Some(TARGET_TYPE)
         && entry

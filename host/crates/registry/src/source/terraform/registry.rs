@@ -87,11 +87,14 @@ impl<'s> Registry<'s> {
         }
     }
 
+    /// Fetches a document with the registry's token. `None` for status 404.
     fn get(&self, url: &Url) -> Result<Option<Document>> {
         self.http
             .get(url, Some(Login::new(&self.address.host, self.config)))
     }
 
+    /// The URL of `path` below the provider's own in the registry. The first call discovers the
+    /// service.
     fn endpoint(&self, path: &str) -> Result<Url> {
         let service = match self.service.get() {
             Some(service) => service,
@@ -105,6 +108,8 @@ impl<'s> Registry<'s> {
         )
     }
 
+    /// The base URL of `providers.v1`, from a `host` block or else from the registry's
+    /// `/.well-known/terraform.json`.
     fn discover(&self) -> Result<Url> {
         let host = &self.address.host;
         let no_registry = || BinaryError::NoRegistry { host: host.clone() };
@@ -123,7 +128,9 @@ impl<'s> Registry<'s> {
         )
     }
 
-    /// The ID of the key that signed the checksums.
+    /// Verifies the signature of the checksums, and returns the ID of the key that made it. `None`
+    /// if OpenTofu's registry has no key for the provider. `base` is the URL that `download` came
+    /// from.
     fn signer(
         &self,
         base: &Url,
@@ -178,6 +185,7 @@ impl Source<BinaryOffer> for Registry<'_> {
         let Some(mut document) = self.get(&first)? else {
             return Ok(versions);
         };
+
         let mut size = 0;
         for _ in 0..MAX_PAGES {
             let page: Page = document.json()?;
@@ -194,6 +202,7 @@ impl Source<BinaryOffer> for Registry<'_> {
                     .take(10)
                     .map(|warning| printable(warning)),
             );
+
             let next = document
                 .next
                 .take()
@@ -206,6 +215,7 @@ impl Source<BinaryOffer> for Registry<'_> {
             if size > MAX_LIST || next == document.url {
                 break;
             }
+
             // The token is sent only to the registry.
             let response = if next.origin() == first.origin() {
                 self.get(&next)
@@ -230,6 +240,7 @@ impl Source<BinaryOffer> for Registry<'_> {
             return Ok(None);
         };
         let download: Download = document.json()?;
+
         let protocols = download.protocols.as_deref().unwrap_or_default();
         if !protocols.is_empty()
             && !protocols
@@ -252,6 +263,8 @@ impl Source<BinaryOffer> for Registry<'_> {
                 ))
                 .into());
         }
+
+        // The archive's hash must be the one that the file of checksums has for it.
         let url = join_verified(&document.url, &download.download_url)?;
         let checksums_url = join_verified(&document.url, &download.shasums_url)?;
         let checksums = self.http.require(&checksums_url)?;
@@ -268,6 +281,7 @@ impl Source<BinaryOffer> for Registry<'_> {
                 ),
             )
         })?;
+
         // Without a signature or TLS, the checksums of other platforms cannot be trusted.
         let mut hashes = if signer.is_some() || is_https(&checksums_url) {
             self.hashes(&signed, version)

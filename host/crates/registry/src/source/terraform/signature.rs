@@ -1,7 +1,7 @@
 //! Detached OpenPGP signatures of checksum files.
 //!
-//! By default, a key that has expired is still accepted, as in Terraform: releases outlive the keys that
-//! signed them. A revoked key is refused.
+//! By default, a key that has expired is still accepted, as in Terraform: releases outlive the keys
+//! that signed them. A revoked key is refused.
 //!
 //! The OpenPGP library brings many dependencies for these few lines. But registries sign with RSA,
 //! DSA and elliptic-curve keys, and the alternative is a parser of our own for signatures.
@@ -45,6 +45,7 @@ pub(super) fn verify(
     if signatures.is_empty() {
         return Err("its signature file contains no OpenPGP signature");
     }
+
     let keys: Vec<_> = keys
         .iter()
         .flat_map(|armor| SignedPublicKey::from_string_many(armor))
@@ -55,6 +56,7 @@ pub(super) fn verify(
     if keys.is_empty() {
         return Err("the registry provides no readable signing key");
     }
+
     let signer = |valid_at| {
         keys.iter().find(|key| {
             signatures
@@ -73,6 +75,8 @@ pub(super) fn verify(
     }
 }
 
+/// Whether a key or one of its subkeys is on an elliptic curve that the OpenPGP library cannot
+/// verify with.
 fn has_unsupported_curve(key: &SignedPublicKey) -> bool {
     let mut parameters = key
         .public_subkeys
@@ -83,6 +87,8 @@ fn has_unsupported_curve(key: &SignedPublicKey) -> bool {
         .any(|parameters| matches!(parameters, PublicParams::ECDSA(ecdsa) if !ecdsa.is_supported()))
 }
 
+/// Whether a key, or one of its signing subkeys, has made `signature` for the document. With
+/// `valid_at`, neither the signature nor those keys may have expired by then.
 fn is_signed_by(
     key: &SignedPublicKey,
     signature: &DetachedSignature,
@@ -102,6 +108,7 @@ fn is_signed_by(
             || key.public_subkeys.iter().take(MAX_TRIED).any(by_subkey))
 }
 
+/// The signatures that a key has made about itself, which can say when it expires.
 fn self_signatures(key: &SignedPublicKey) -> impl Iterator<Item = &Signature> {
     let id = key.legacy_key_id();
     let fingerprint = key.fingerprint();
@@ -119,7 +126,7 @@ fn self_signatures(key: &SignedPublicKey) -> impl Iterator<Item = &Signature> {
     })
 }
 
-/// The newest of a key's own signatures says how long it lasts.
+/// When a key expires, according to the newest of its own `signatures`. `None` if it never does.
 fn key_expiry<'k>(
     key: &impl KeyDetails,
     signatures: impl Iterator<Item = &'k Signature>,
@@ -132,6 +139,7 @@ fn expiry(created: Option<Timestamp>, lifetime: Option<ExpirationDuration>) -> O
     SystemTime::from(created?).checked_add(Duration::from_secs(lifetime?.as_secs()?.into()))
 }
 
+/// Whether a subkey is validly bound to `key` for signing, and has not been revoked.
 fn may_sign(subkey: &SignedPublicSubKey, key: &SignedPublicKey) -> bool {
     subkey
         .signatures
