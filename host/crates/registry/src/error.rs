@@ -394,7 +394,7 @@ impl Error {
             Error::NotRequired { required, .. } if required.is_empty() => String::new(),
             Error::NotRequired { required, .. } => format!(
                 "Its providers are {}.",
-                listed(required.iter().map(Package::short))
+                comma_separated(required.iter().map(Package::short))
             ),
             Error::Version { .. } => "Change $version, or make a matching version available. If \
                                       pravo.lock pins another version, run pravo init --upgrade."
@@ -470,7 +470,7 @@ impl Error {
 }
 
 /// Joins items with commas.
-pub(crate) fn listed(items: impl IntoIterator<Item = impl Display>) -> String {
+pub(crate) fn comma_separated(items: impl IntoIterator<Item = impl Display>) -> String {
     items
         .into_iter()
         .map(|item| item.to_string())

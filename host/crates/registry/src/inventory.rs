@@ -14,10 +14,10 @@ use pravo_model::capability::GrantPath;
 use crate::binaries::Binary;
 use crate::binaries::config::configuration_files;
 use crate::binaries::installed::Receipt;
-use crate::binaries::store::Store;
+use crate::binaries::store::PackageStore;
 use crate::manifest::MAX_COMPONENT;
-use crate::requirement::{Wanted, wanted};
-use crate::signature::Policy;
+use crate::requirement::{ParsedRequirement, parse_requirements};
+use crate::signature::SignaturePolicy;
 use crate::{
     Cache, Component, ContentHash, Entry, Error, LockFile, LockedComponent, Origin, Package,
     Requirement, UserSettings, bundled,
@@ -179,7 +179,7 @@ impl Inventory {
             return Ok(());
         }
         let settings = UserSettings::read_in(&self.environment)?.signatures;
-        let policy = Policy::new(&locked.package, &settings, locked.signer.as_ref())?;
+        let policy = SignaturePolicy::new(&locked.package, &settings, locked.signer.as_ref())?;
         policy.check_entry(locked)?;
         if policy.is_enforced() || self.is_unreviewed(locked) {
             policy.judge_cached(locked, &self.cache()).map(drop)
@@ -201,7 +201,7 @@ impl Inventory {
     /// The cache of binaries. It also remembers their hashes, so whoever can write to it can pass
     /// off other code as a pinned package.
     pub fn binary_cache(&self) -> PathBuf {
-        Store::new(self, None).directory().to_owned()
+        PackageStore::new(self, None).directory().to_owned()
     }
 
     /// The files of Terraform's CLI configuration, which need not exist.
@@ -222,7 +222,7 @@ impl Inventory {
     /// # Errors
     /// Those of [`Inventory::load`].
     pub fn binary(&self, package: &Package) -> Result<Option<Binary>, Error> {
-        let wanted = Wanted::any(package);
+        let wanted = ParsedRequirement::any(package);
         let lock = self.read_lock()?;
         (self.kind(&wanted, lock.as_ref()) == Kind::Binary)
             .then(|| Binary::load(self, &wanted, lock.as_ref()))
@@ -236,7 +236,7 @@ impl Inventory {
         requirements: &[Requirement],
         is_included: impl Fn(Kind) -> bool,
     ) -> Result<Vec<LoadedProvider>, Error> {
-        let wanted = wanted(requirements)?;
+        let wanted = parse_requirements(requirements)?;
         let lock = match self.read_lock() {
             Err(_) if wanted.is_empty() => None,
             read => read?,
@@ -244,10 +244,10 @@ impl Inventory {
         let lock = lock.as_ref();
         let wanted: Vec<_> = wanted
             .into_iter()
-            .map(|one| one.unless_served(lock))
+            .map(|one| one.without_address_if_served(lock))
             .collect();
 
-        let load = |kind, wanted: &Wanted| match kind {
+        let load = |kind, wanted: &ParsedRequirement| match kind {
             Kind::Component => PinnedComponent::load(self, wanted, lock).map(Artifact::Component),
             Kind::Binary => Binary::load(self, wanted, lock).map(Artifact::Binary),
         };
@@ -276,7 +276,7 @@ impl Inventory {
                 providers.push(LoadedProvider {
                     package: package.clone(),
                     kind,
-                    artifact: load(kind, &Wanted::any(package)),
+                    artifact: load(kind, &ParsedRequirement::any(package)),
                 });
             }
         }
@@ -285,7 +285,7 @@ impl Inventory {
 
     /// Whether a package is installed as a component or as a binary. `$source` decides, and
     /// otherwise the lock file. A development override is not locked, but has a receipt.
-    fn kind(&self, wanted: &Wanted, lock: Option<&LockFile>) -> Kind {
+    fn kind(&self, wanted: &ParsedRequirement, lock: Option<&LockFile>) -> Kind {
         let has_receipt = || Receipt::exists(&self.root, &wanted.package);
         let installed = || lock?.entry(&wanted.package).map(Entry::kind);
         wanted.kind().or_else(installed).unwrap_or_else(|| {
@@ -298,7 +298,7 @@ impl Inventory {
     }
 }
 
-type Verify = Box<dyn FnOnce() -> Result<Component, Error> + Send>;
+type VerifyComponent = Box<dyn FnOnce() -> Result<Component, Error> + Send>;
 
 /// A locked component whose bytes are verified in the background.
 #[derive(Clone)]
@@ -306,7 +306,7 @@ pub struct PinnedComponent {
     /// Its entry in the lock file.
     pub locked: LockedComponent,
     pin: ContentHash,
-    component: Arc<LazyLock<Result<Component, Error>, Verify>>,
+    component: Arc<LazyLock<Result<Component, Error>, VerifyComponent>>,
 }
 
 impl PinnedComponent {
@@ -314,7 +314,7 @@ impl PinnedComponent {
     /// for signatures, and starts to read and hash the component on another thread.
     fn load(
         inventory: &Inventory,
-        wanted: &Wanted,
+        wanted: &ParsedRequirement,
         lock: Option<&LockFile>,
     ) -> Result<Self, Error> {
         let needs_init = |reason: &str| Error::not_initialised(&wanted.package, reason);
@@ -341,7 +341,7 @@ impl PinnedComponent {
         }
         inventory.check_signature(locked)?;
 
-        let verify: Verify = if locked.source == Origin::Bundled {
+        let verify: VerifyComponent = if locked.source == Origin::Bundled {
             check_bundled(locked)?;
             let package = locked.package.clone();
             Box::new(move || {

@@ -18,7 +18,7 @@ use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, ZipArchive, ZipWriter};
 
 use crate::binaries::address::{OPENTOFU_HOST, TERRAFORM_HOST};
-use crate::binaries::config::{CliConfig, Location, TERRAFORM_LOCK};
+use crate::binaries::config::{CliConfig, InstallLocation, TERRAFORM_LOCK};
 use crate::binaries::{PackageHash, ProviderAddress};
 use crate::{ContentHash, Error, Package, files};
 
@@ -227,7 +227,7 @@ impl Launcher {
             Some((_, methods)) => methods
                 .into_iter()
                 .filter_map(|method| match method.location {
-                    Location::FilesystemMirror(path) => Some(path),
+                    InstallLocation::FilesystemMirror(path) => Some(path),
                     _ => None,
                 })
                 .collect(),
@@ -352,7 +352,7 @@ impl Launcher {
                     .iter()
                     .filter(|method| method.serves(&addresses, OPENTOFU_HOST));
                 let is_listed = methods.any(|method| match &method.location {
-                    Location::FilesystemMirror(path) => is_mirror(path),
+                    InstallLocation::FilesystemMirror(path) => is_mirror(path),
                     _ => false,
                 });
                 (!is_listed).then(|| file.display().to_string())

@@ -26,7 +26,7 @@ pub const FILE: &str = "pravo.lock";
 const UNAPPROVED_FILE: &str = "unapproved.lock";
 /// The newest format, which adds the choice to sync. A file has the oldest format that can express
 /// it.
-const FORMAT: u64 = 8;
+const NEWEST_FORMAT: u64 = 8;
 /// The format that adds lists of requests.
 const REQUESTS_FORMAT: u64 = 7;
 /// The format that adds input directories, the versions of `.terraform.lock.hcl`, and the
@@ -598,11 +598,11 @@ impl LockFile {
 
         // The format is read first, because a newer one may have fields that would be refused.
         let Format { format } = toml::from_str(text).map_err(broken)?;
-        if format > FORMAT {
+        if format > NEWEST_FORMAT {
             return Err(Error::NewerLock {
                 path: path.to_owned(),
                 format,
-                known: FORMAT,
+                known: NEWEST_FORMAT,
             });
         }
 
@@ -704,7 +704,7 @@ impl LockFile {
     /// The oldest format that can express this lock file.
     fn format(&self) -> u64 {
         if self.sync_tfstate {
-            FORMAT
+            NEWEST_FORMAT
         } else if self.needs_requests_format() {
             REQUESTS_FORMAT
         } else if !self.terraform_versions.is_empty()

@@ -12,7 +12,7 @@ use crate::component::MIRRORED;
 use crate::error::Error;
 use crate::manifest::Manifest;
 use crate::oci::{self, Repository, RepositoryName, tag_of};
-use crate::source::oci::{LAYER, Release};
+use crate::source::oci::{LAYER, VersionManifest};
 use crate::{ContentHash, ManifestError, OciError, files};
 
 /// The media type of a component's configuration in the CNCF's layout.
@@ -85,7 +85,7 @@ pub fn publish_to_registry(
         manifest,
         &client.repository(name).for_push(),
     )
-    .map_err(|error| error.of(package))
+    .map_err(|error| error.for_package(package))
 }
 
 /// Uploads a component and its configuration, and tags their manifest with the version. If that tag
@@ -96,7 +96,7 @@ fn push(
     manifest: &Manifest,
     repository: &Repository<'_>,
 ) -> Result<Publication, OciError> {
-    if let Some(release) = Release::find(repository, &manifest.version)? {
+    if let Some(release) = VersionManifest::find(repository, &manifest.version)? {
         let is_same = release
             .component()
             .is_ok_and(|layer| layer.digest == ContentHash::of(bytes));

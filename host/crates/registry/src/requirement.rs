@@ -26,7 +26,7 @@ pub struct Requirement {
 }
 
 /// A parsed requirement.
-pub(crate) struct Wanted {
+pub(crate) struct ParsedRequirement {
     pub package: Package,
     /// A `$source` that names a component.
     pub origin: Option<Origin>,
@@ -40,7 +40,7 @@ pub(crate) struct Wanted {
     pub behind_gateway: Option<Capabilities>,
 }
 
-impl Wanted {
+impl ParsedRequirement {
     /// A requirement that accepts a package however it is locked.
     pub fn any(package: &Package) -> Self {
         Self {
@@ -56,14 +56,17 @@ impl Wanted {
     /// Parses the merged requirement of one package. All its instances must have the same
     /// `$source`.
     fn read(requirement: &Requirement) -> Result<Self, Error> {
-        let name = |about| {
+        let invalid_name = |about| {
             move |error| Error::Name {
                 package: requirement.package.clone(),
                 about,
                 error,
             }
         };
-        let package: Package = requirement.package.parse().map_err(name(About::Package))?;
+        let package: Package = requirement
+            .package
+            .parse()
+            .map_err(invalid_name(About::Package))?;
 
         let mut sources = requirement.sources.iter();
         let source = sources.next();
@@ -78,9 +81,11 @@ impl Wanted {
             .and_then(|text| text.strip_prefix(ProviderAddress::SCHEME))
             .map(str::parse)
             .transpose()
-            .map_err(name(About::Source))?;
+            .map_err(invalid_name(About::Source))?;
         let origin = match source {
-            Some(text) if address.is_none() => Some(text.parse().map_err(name(About::Source))?),
+            Some(text) if address.is_none() => {
+                Some(text.parse().map_err(invalid_name(About::Source))?)
+            }
             _ => None,
         };
 
@@ -89,7 +94,7 @@ impl Wanted {
             .iter()
             .map(|text| text.parse())
             .collect::<Result<_, _>>()
-            .map_err(name(About::Version))?;
+            .map_err(invalid_name(About::Version))?;
 
         let mut allowed = None;
         let mut behind_gateway = None;
@@ -128,7 +133,7 @@ impl Wanted {
 
     /// Drops a `$source` with a private host if the lock file says that the package is a component
     /// served to Terraform. Terraform's code names such a component like a binary, under any host.
-    pub fn unless_served(mut self, lock: Option<&LockFile>) -> Self {
+    pub fn without_address_if_served(mut self, lock: Option<&LockFile>) -> Self {
         if lock.is_some_and(|lock| lock.served().contains_key(&self.package)) {
             self.address.take_if(|address| address.has_private_host());
         }
@@ -156,7 +161,7 @@ impl Wanted {
     }
 
     /// Whether a version satisfies every `$version`.
-    pub fn fits(&self, version: &Version) -> bool {
+    pub fn allows_version(&self, version: &Version) -> bool {
         !self.has_constraints() || Constraint::all_allow(&self.constraints, version)
     }
 
@@ -175,7 +180,7 @@ impl Wanted {
 
     /// Checks that the locked version still satisfies every `$version`.
     pub fn check_version(&self, locked: &Version) -> Result<(), Error> {
-        if self.fits(locked) {
+        if self.allows_version(locked) {
             return Ok(());
         }
         Err(Error::NeedsUpgrade {
@@ -205,9 +210,9 @@ impl Wanted {
 }
 
 /// Parses the requirements, merges those of the same package, and sorts them by package.
-pub(crate) fn wanted<'r>(
+pub(crate) fn parse_requirements<'r>(
     requirements: impl IntoIterator<Item = &'r Requirement>,
-) -> Result<Vec<Wanted>, Error> {
+) -> Result<Vec<ParsedRequirement>, Error> {
     let mut joined: BTreeMap<&str, Requirement> = BTreeMap::new();
     for requirement in requirements {
         let all = joined.entry(&requirement.package).or_default();
@@ -216,5 +221,5 @@ pub(crate) fn wanted<'r>(
         all.versions.extend_from_slice(&requirement.versions);
         all.allows.extend_from_slice(&requirement.allows);
     }
-    joined.values().map(Wanted::read).collect()
+    joined.values().map(ParsedRequirement::read).collect()
 }

@@ -111,7 +111,7 @@ fn extract(archive: &File, directory: &Path) -> io::Result<()> {
         let is_executable =
             name.contains(PREFIX) || entry.unix_mode().is_some_and(|mode| mode & 0o111 != 0);
         // Reading past the declared size makes the reader check the CRC.
-        let written = write(entry.take(size + 1), &directory.join(&name), is_executable)?;
+        let written = write_new_file(entry.take(size + 1), &directory.join(&name), is_executable)?;
         if written != size {
             return Err(io::Error::other(format!(
                 "{name:?} does not have its declared size"
@@ -122,7 +122,7 @@ fn extract(archive: &File, directory: &Path) -> io::Result<()> {
 }
 
 /// Writes a file that must not exist yet, syncs it to disk, and returns its size.
-fn write(mut contents: impl Read, path: &Path, is_executable: bool) -> io::Result<u64> {
+fn write_new_file(mut contents: impl Read, path: &Path, is_executable: bool) -> io::Result<u64> {
     if let Some(parent) = path.parent() {
         fs::create_dir_all(parent)?;
     }

@@ -9,7 +9,7 @@ use semver::Version;
 
 use super::config::{TERRAFORM_LOCK, name_for_messages};
 use super::{PackageHash, Platform};
-use crate::error::{Error, listed};
+use crate::error::{Error, comma_separated};
 use crate::identifiers::Package;
 
 pub(crate) type Result<T, E = BinaryError> = std::result::Result<T, E>;
@@ -71,7 +71,7 @@ pub enum BinaryError {
     NoExecutable { directory: PathBuf, name: String },
     #[error(
         "{from} is not the package that pravo.lock pins: its hash is {found}, pravo.lock says {}",
-        listed(locked)
+        comma_separated(locked)
     )]
     Tampered {
         from: String,
@@ -114,7 +114,7 @@ impl BinaryError {
     }
 
     /// Wraps this error in one that names the provider.
-    pub(crate) fn of(self, package: &Package) -> Error {
+    pub(crate) fn for_package(self, package: &Package) -> Error {
         Error::Binary {
             package: package.clone(),
             error: Box::new(self),

@@ -94,15 +94,15 @@ impl fmt::Display for PackageHash {
 }
 
 /// The files of an unpacked package, by relative path. Symbolic links are followed.
-pub(crate) struct Listing {
+pub(crate) struct PackageListing {
     directory: PathBuf,
     files: BTreeMap<String, Metadata>,
 }
 
-impl Listing {
+impl PackageListing {
     /// Lists the files below a directory with their metadata, without reading their contents.
     pub fn read(directory: &Path) -> Result<Self> {
-        let files = list(directory).map_err(BinaryError::system("read", directory))?;
+        let files = list_files(directory).map_err(BinaryError::system("read", directory))?;
         Ok(Self {
             directory: directory.to_owned(),
             files,
@@ -178,7 +178,7 @@ pub(crate) fn stamp(file: &Metadata) -> String {
 
 /// The metadata of all files below a directory, by relative path. Fails if there are too many, or
 /// if one is not a regular file with a plain name.
-fn list(directory: &Path) -> io::Result<BTreeMap<String, Metadata>> {
+fn list_files(directory: &Path) -> io::Result<BTreeMap<String, Metadata>> {
     let mut files = BTreeMap::new();
     let mut pending = vec![String::new()];
     let mut count = 0;

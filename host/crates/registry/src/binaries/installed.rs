@@ -14,10 +14,10 @@ use serde::{Deserialize, Serialize};
 use super::archive::PREFIX;
 use super::config::CliConfig;
 use super::error::BinaryError;
-use super::store::Store;
+use super::store::PackageStore;
 use super::{LockedBinary, PackageHash, hash, portable, schema_file};
 use crate::cache::MAX_SCHEMA;
-use crate::requirement::Wanted;
+use crate::requirement::ParsedRequirement;
 use crate::{Cache, ContentHash, Error, Inventory, LockFile, Package, files};
 
 /// The size limit of a receipt.
@@ -93,14 +93,14 @@ pub struct Binary {
     /// The `h1:` hash; `None` for a development override.
     pub(crate) hash: Option<PackageHash>,
     pub(crate) root: PathBuf,
-    pub(crate) store: Store,
+    pub(crate) store: PackageStore,
 }
 
 impl Binary {
     /// Loads an installed binary and compares it with the requirement, without reading its package.
     pub(crate) fn load(
         inventory: &Inventory,
-        wanted: &Wanted,
+        wanted: &ParsedRequirement,
         lock: Option<&LockFile>,
     ) -> Result<Self, Error> {
         let root = &inventory.root;
@@ -121,7 +121,7 @@ impl Binary {
         }
 
         let directory = root.join(&receipt.directory);
-        let store = Store::new(inventory, None);
+        let store = PackageStore::new(inventory, None);
         let installed_override = receipt.overridden().is_some().then_some(&directory);
         if CliConfig::read(&inventory.environment)?.override_of(&locked.source)
             != installed_override
@@ -193,7 +193,7 @@ impl Binary {
         }
         self.verify()
             .and_then(|()| self.find_executable())
-            .map_err(|error| error.of(&self.locked.package))
+            .map_err(|error| error.for_package(&self.locked.package))
     }
 
     /// Checks that the package's files still have the locked hash. A development override is not
@@ -334,7 +334,7 @@ fn read_schema(path: &Path) -> Option<ProviderSchema> {
 
 /// Checks that the lock file approves what the instances ask for, both without the gateway and
 /// behind it.
-fn check_approvals(wanted: &Wanted, locked: &LockedBinary) -> Result<(), Error> {
+fn check_approvals(wanted: &ParsedRequirement, locked: &LockedBinary) -> Result<(), Error> {
     let package = &wanted.package;
     if let Some(asked) = &wanted.allowed {
         if locked.requires_gateway() {

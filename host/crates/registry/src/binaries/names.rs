@@ -6,20 +6,20 @@
 
 use super::address::{OPENTOFU_HOST, TERRAFORM_HOST};
 use super::{LockedBinary, ProviderAddress};
-use crate::requirement::Wanted;
+use crate::requirement::ParsedRequirement;
 use crate::{About, Error};
 
 /// The address of a provider, and the alias under which a mirror or a cache may have it too.
-pub(crate) struct Names {
+pub(crate) struct ProviderNames {
     pub address: ProviderAddress,
     pub alias: Option<ProviderAddress>,
 }
 
-impl Names {
+impl ProviderNames {
     /// Takes the address from `$source`, the lock file or the import path, in that order. Only a
     /// `$source` with a host changes a locked host.
     pub fn of(
-        wanted: &Wanted,
+        wanted: &ParsedRequirement,
         locked: Option<&LockedBinary>,
         default_host: &str,
     ) -> Result<Self, Error> {

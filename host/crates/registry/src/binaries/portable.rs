@@ -16,7 +16,7 @@ use std::{fs, io};
 
 use super::environment::data_directory;
 use super::installed::{Contents, Receipt};
-use super::store::{Unpacked, remove};
+use super::store::{UnpackedPackage, remove};
 use crate::{Error, Inventory, Package, files};
 
 const RECEIPT: &str = "receipt.json";
@@ -60,7 +60,7 @@ impl Inventory {
             // A later job may not have pravo's cache, so a package from there is copied.
             let mut found = binary.directory.clone();
             if binary.store.holds(&found) {
-                let copy = Unpacked {
+                let copy = UnpackedPackage {
                     directory: place.join("package"),
                     hash,
                 };

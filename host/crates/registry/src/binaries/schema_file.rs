@@ -19,13 +19,13 @@ const MAGIC: &[u8] = b"pravo schema 1\n";
 /// The types of each kind, sorted by name.
 #[derive(Serialize, Deserialize)]
 struct Index {
-    resources: Vec<Entry>,
-    data_sources: Vec<Entry>,
-    ephemerals: Vec<Entry>,
+    resources: Vec<IndexEntry>,
+    data_sources: Vec<IndexEntry>,
+    ephemerals: Vec<IndexEntry>,
 }
 
 #[derive(Serialize, Deserialize)]
-struct Entry {
+struct IndexEntry {
     name: String,
     /// Position among the blocks.
     block: Range<usize>,
@@ -35,7 +35,7 @@ struct Entry {
     decoded: OnceLock<Option<Box<ResourceSchema>>>,
 }
 
-struct Types {
+struct CompressedTypes {
     index: Index,
     blocks: Vec<u8>,
 }
@@ -57,13 +57,13 @@ pub(crate) fn encode(mut schema: ProviderSchema) -> Result<Vec<u8>, rmp_serde::e
 fn append_types(
     types: impl IntoIterator<Item = (String, ResourceSchema)>,
     blocks: &mut Vec<u8>,
-) -> Result<Vec<Entry>, rmp_serde::encode::Error> {
+) -> Result<Vec<IndexEntry>, rmp_serde::encode::Error> {
     let mut entries = Vec::new();
     for (name, schema) in types {
         let plain = rmp_serde::to_vec(&schema)?;
         let start = blocks.len();
         blocks.extend(lz4_flex::block::compress(&plain));
-        entries.push(Entry {
+        entries.push(IndexEntry {
             name,
             block: start..blocks.len(),
             size: plain.len(),
@@ -85,7 +85,7 @@ pub(crate) fn decode(file: &[u8]) -> Option<ProviderSchema> {
 
 /// Checks the file's hash and format, and splits it into the schema without its types and the
 /// compressed types.
-fn open(file: &[u8]) -> Option<(ProviderSchema, Types)> {
+fn open(file: &[u8]) -> Option<(ProviderSchema, CompressedTypes)> {
     let (hash, mut body) = file.strip_prefix(MAGIC)?.split_first_chunk()?;
     if blake3::hash(body).as_bytes() != hash {
         return None;
@@ -94,7 +94,7 @@ fn open(file: &[u8]) -> Option<(ProviderSchema, Types)> {
     (schema.format == SCHEMA_FORMAT).then(|| {
         (
             schema,
-            Types {
+            CompressedTypes {
                 index,
                 blocks: body.to_vec(),
             },
@@ -109,8 +109,8 @@ fn read<T: DeserializeOwned>(bytes: &mut &[u8]) -> Option<T> {
     T::deserialize(&mut decoder).ok()
 }
 
-impl Types {
-    fn entries(&self, kind: Kind) -> &[Entry] {
+impl CompressedTypes {
+    fn entries(&self, kind: Kind) -> &[IndexEntry] {
         match kind {
             Kind::Resource => &self.index.resources,
             Kind::Data => &self.index.data_sources,
@@ -119,7 +119,7 @@ impl Types {
     }
 
     /// Decompresses and decodes the block of one type.
-    fn decode(&self, entry: &Entry) -> Option<Box<ResourceSchema>> {
+    fn decode(&self, entry: &IndexEntry) -> Option<Box<ResourceSchema>> {
         let plain = lz4_flex::block::decompress(
             self.blocks.get(entry.block.clone())?,
             entry.size.min(MAX_SCHEMA),
@@ -129,7 +129,7 @@ impl Types {
     }
 }
 
-impl TypeSource for Types {
+impl TypeSource for CompressedTypes {
     fn names(&self, kind: Kind) -> Vec<&str> {
         self.entries(kind)
             .iter()

@@ -19,13 +19,13 @@ use semver::Version;
 
 use super::environment::cache_directory;
 use super::error::{BinaryError, Result};
-use super::hash::Listing;
+use super::hash::PackageListing;
 use super::locked::Hashes;
 use super::{LockedBinary, PackageHash, Platform, ProviderAddress};
 use crate::{Inventory, files};
 
 /// One version of a provider for one platform.
-pub(crate) struct Release<'r> {
+pub(crate) struct PlatformRelease<'r> {
     pub address: &'r ProviderAddress,
     pub version: &'r Version,
     pub platform: &'r Platform,
@@ -33,7 +33,7 @@ pub(crate) struct Release<'r> {
 
 /// The user's cache of unpacked packages.
 #[derive(Clone, Debug)]
-pub(crate) struct Store {
+pub(crate) struct PackageStore {
     directory: PathBuf,
     /// Terraform's plugin cache, in the layout of an unpacked mirror.
     plugin_cache: Option<PathBuf>,
@@ -41,12 +41,12 @@ pub(crate) struct Store {
 
 /// An unpacked package with its `h1:` hash.
 #[derive(Clone, Debug)]
-pub(crate) struct Unpacked {
+pub(crate) struct UnpackedPackage {
     pub directory: PathBuf,
     pub hash: PackageHash,
 }
 
-impl Store {
+impl PackageStore {
     /// Opens the cache in the user's cache directory. If there is none, or it cannot be created and
     /// `PRAVO_CACHE_DIR` does not name it, the root's `.pravo` is used.
     pub fn new(inventory: &Inventory, plugin_cache: Option<PathBuf>) -> Self {
@@ -80,7 +80,7 @@ impl Store {
     /// last hashed.
     pub fn hash(&self, directory: &Path) -> Result<PackageHash> {
         let now = SystemTime::now();
-        let listing = Listing::read(directory)?;
+        let listing = PackageListing::read(directory)?;
         let note = self.directory.join("stamps").join(listing.stamp().hex());
         if let Some(hash) = read_note(&note) {
             return Ok(hash);
@@ -88,7 +88,7 @@ impl Store {
         let hash = listing.hash()?;
 
         // The hash belongs to the stamp only if no file has changed while it was read.
-        if Listing::read(directory)?.stamp() != listing.stamp() {
+        if PackageListing::read(directory)?.stamp() != listing.stamp() {
             return Err(BinaryError::system("hash", directory)(io::Error::other(
                 "it is being written to",
             )));
@@ -138,23 +138,26 @@ impl Store {
     }
 
     /// Finds an intact package that matches one of the hashes.
-    pub fn find(&self, release: &Release<'_>, hashes: &Hashes) -> Option<Unpacked> {
-        let mut candidates = self.contents(hashes).into_iter().map(|hash| Unpacked {
-            directory: self.place(release, hash),
-            hash,
-        });
+    pub fn find(&self, release: &PlatformRelease<'_>, hashes: &Hashes) -> Option<UnpackedPackage> {
+        let mut candidates = self
+            .contents(hashes)
+            .into_iter()
+            .map(|hash| UnpackedPackage {
+                directory: self.package_directory(release, hash),
+                hash,
+            });
         candidates.find(|candidate| self.is_intact(candidate))
     }
 
     /// Whether the files in a package's directory still have its hash.
-    pub fn is_intact(&self, package: &Unpacked) -> bool {
+    pub fn is_intact(&self, package: &UnpackedPackage) -> bool {
         self.hash(&package.directory)
             .is_ok_and(|found| found == package.hash)
     }
 
     /// Waits until no other run is installing this release, and creates an empty directory to
     /// unpack it in.
-    pub fn stage(&self, release: &Release<'_>) -> Result<Staging> {
+    pub fn stage(&self, release: &PlatformRelease<'_>) -> Result<StagingDirectory> {
         files::private_directory(&self.directory)
             .map_err(BinaryError::system("create", &self.directory))?;
         let parent = self.version_directory(release);
@@ -173,7 +176,7 @@ impl Store {
             fs::create_dir(&directory).map(|()| lock)
         };
         let lock = prepare().map_err(BinaryError::system("write to", &parent))?;
-        Ok(Staging {
+        Ok(StagingDirectory {
             directory,
             _lock: lock,
         })
@@ -183,12 +186,12 @@ impl Store {
     /// running.
     pub fn commit(
         &self,
-        staging: &Staging,
-        release: &Release<'_>,
+        staging: &StagingDirectory,
+        release: &PlatformRelease<'_>,
         hash: PackageHash,
-    ) -> Result<Unpacked> {
-        let package = Unpacked {
-            directory: self.place(release, hash),
+    ) -> Result<UnpackedPackage> {
+        let package = UnpackedPackage {
+            directory: self.package_directory(release, hash),
             hash,
         };
         if !self.is_intact(&package) {
@@ -201,7 +204,7 @@ impl Store {
     }
 
     /// The directory for all platforms of one version, in Terraform's plugin cache if there is one.
-    fn version_directory(&self, release: &Release<'_>) -> PathBuf {
+    fn version_directory(&self, release: &PlatformRelease<'_>) -> PathBuf {
         let base = self
             .plugin_cache
             .clone()
@@ -214,7 +217,7 @@ impl Store {
 
     /// The directory in which a release with this hash is kept. Terraform's plugin cache has only
     /// one for each platform, whatever the hash.
-    fn place(&self, release: &Release<'_>, hash: PackageHash) -> PathBuf {
+    fn package_directory(&self, release: &PlatformRelease<'_>, hash: PackageHash) -> PathBuf {
         self.version_directory(release)
             .join(match self.plugin_cache {
                 Some(_) => release.platform.to_string(),
@@ -224,12 +227,12 @@ impl Store {
 }
 
 /// The exclusive right to install one release. Dropping it removes whatever was not committed.
-pub(crate) struct Staging {
+pub(crate) struct StagingDirectory {
     pub directory: PathBuf,
     _lock: File,
 }
 
-impl Drop for Staging {
+impl Drop for StagingDirectory {
     fn drop(&mut self) {
         // If this fails, the next run removes it.
         _ = remove(&self.directory);

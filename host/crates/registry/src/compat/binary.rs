@@ -9,7 +9,7 @@ use pravo_model::capability::Capabilities;
 use super::Lock;
 use super::resolve::Options;
 use crate::binaries::{Binary, Platform, TerraformSetup};
-use crate::requirement::wanted;
+use crate::requirement::parse_requirements;
 use crate::resolver::{BinaryInstaller, resolve_one};
 use crate::{Artifact, Error, Inventory, Kind, Package, Requirement, ResolvedProvider};
 
@@ -48,7 +48,7 @@ pub fn partition(
 ) -> Result<(Vec<Requirement>, Vec<Requirement>), Error> {
     let context = options.context(Some(lock), &Environment::default());
     let mut components = Vec::new();
-    for wanted in wanted(requirements)? {
+    for wanted in parse_requirements(requirements)? {
         if context.kind(&wanted)? == Kind::Component {
             components.push(wanted.package.to_string());
         }
@@ -140,7 +140,7 @@ impl Installer {
             .platforms
             .clone_from(&self.options.platforms);
         let mut binaries = Vec::new();
-        for wanted in wanted(requirements)? {
+        for wanted in parse_requirements(requirements)? {
             let installer =
                 BinaryInstaller::new(&context, &wanted, &self.terraform, &*self.progress)?;
             let ResolvedProvider {

@@ -8,8 +8,8 @@ use pravo_model::capability::{Capabilities, InstanceAllow};
 
 use super::{Lock, Locked, Pinned, Source};
 pub use crate::requirement::Requirement;
-use crate::requirement::{Wanted, wanted};
-use crate::resolver::{ComponentInstaller, Context, resolve_one};
+use crate::requirement::{ParsedRequirement, parse_requirements};
+use crate::resolver::{ComponentInstaller, ResolveContext, resolve_one};
 use crate::{
     About, Artifact, Cache, Component, Error, Inventory, Kind, LockFile, LockedComponent, Package,
     ResolveOptions,
@@ -28,14 +28,14 @@ pub struct Options {
 
 impl Options {
     /// The resolver's context for these options. The released API always prunes the lock file.
-    pub(super) fn context(&self, lock: Option<&Lock>, environment: &Environment) -> Context {
+    pub(super) fn context(&self, lock: Option<&Lock>, environment: &Environment) -> ResolveContext {
         let options = ResolveOptions {
             provider_dirs: self.provider_dirs.clone(),
             upgrade: self.upgrade,
             prune: true,
             ..ResolveOptions::default()
         };
-        Context::new(
+        ResolveContext::new(
             Inventory::new(&self.root, environment),
             options,
             lock.map(|lock| lock.file.clone()).unwrap_or_default(),
@@ -86,7 +86,7 @@ pub fn resolve(
     options: &Options,
 ) -> Result<Vec<Resolved>, Error> {
     let context = options.context(lock, &Environment::default());
-    let resolve = |wanted: &Wanted| {
+    let resolve = |wanted: &ParsedRequirement| {
         let before = lock.and_then(|lock| lock.get(&wanted.package)).cloned();
         let unknown = || Error::unknown(&wanted.package, &options.provider_dirs);
         if wanted.address.is_some() && (before.is_none() || options.upgrade) {
@@ -114,7 +114,10 @@ pub fn resolve(
             before,
         })
     };
-    wanted(requirements)?.iter().map(resolve).collect()
+    parse_requirements(requirements)?
+        .iter()
+        .map(resolve)
+        .collect()
 }
 
 /// Writes the components to the cache, and then the lock file, without the packages that are no

@@ -6,7 +6,7 @@ use serde::Deserialize;
 use url::Url;
 
 use crate::binaries::error::printable;
-use crate::error::listed;
+use crate::error::comma_separated;
 
 /// Why a request to a registry failed. No message contains a credential.
 #[derive(Debug, thiserror::Error)]
@@ -136,7 +136,7 @@ pub(super) fn explanation(body: &[u8]) -> String {
         .map(|Complaints { errors }| {
             format!(
                 ": {}",
-                printable(&listed(errors.iter().map(|error| &error.message)))
+                printable(&comma_separated(errors.iter().map(|error| &error.message)))
             )
         })
         .unwrap_or_default()

@@ -205,7 +205,7 @@ impl Repository<'_> {
         let mut request = self.request(Method::GET, &format!("blobs/{digest}"))?;
         request.max_bytes = size;
         let new_hashing_body = || {
-            Ok(Hashing {
+            Ok(HashingWriter {
                 body: new_body()?,
                 hasher: Sha256::new(),
                 size: 0,
@@ -245,13 +245,13 @@ fn parse<T: DeserializeOwned>(url: &Url, body: &[u8]) -> Result<T> {
 }
 
 /// Hashes and counts what is written through it.
-struct Hashing<Body> {
+struct HashingWriter<Body> {
     body: Body,
     hasher: Sha256,
     size: u64,
 }
 
-impl<Body: Write> Write for Hashing<Body> {
+impl<Body: Write> Write for HashingWriter<Body> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.body.write_all(bytes)?;
         self.hasher.update(bytes);

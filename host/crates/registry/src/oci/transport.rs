@@ -252,7 +252,7 @@ impl Repository<'_> {
             && reply.is_from_origin
             && self.token.is_none()
             && let Some(challenge) = Challenge::find(reply.header("www-authenticate"))
-            && let Some(authorization) = self.answer(challenge, &request)?
+            && let Some(authorization) = self.answer_challenge(challenge, &request)?
         {
             client
                 .authorizations
@@ -268,7 +268,7 @@ impl Repository<'_> {
     /// The `Authorization` header with which to repeat the `refused` request, which may take a
     /// request to the token service. `None` if the challenge needs a password that the user does
     /// not have.
-    fn answer(&self, challenge: Challenge, refused: &Request) -> Result<Option<String>> {
+    fn answer_challenge(&self, challenge: Challenge, refused: &Request) -> Result<Option<String>> {
         Ok(match (challenge, self.client.login(&self.name)?) {
             (_, Some(Login::AccessToken(token))) => Some(bearer(&token)),
             (Challenge::Basic, Some(Login::Password { user, password })) => {

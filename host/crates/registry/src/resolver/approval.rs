@@ -9,24 +9,26 @@ use pravo_model::capability::{
 };
 use pravo_protected::Project;
 
-use super::{Context, ResolveOptions, ResolvedProvider, VerifiedComponent, listed, pins};
+use super::{
+    ResolveContext, ResolveOptions, ResolvedProvider, VerifiedComponent, host_pins, request_lists,
+};
 use crate::binaries::{LockedBinary, LockedGateway};
-use crate::requirement::Wanted;
+use crate::requirement::ParsedRequirement;
 use crate::{Artifact, Entry, Error, Inventory, LockedComponent, Origin};
 
 /// Fills in the approvals of an artifact's new entry from its `previous` entry. Approvals hold for
 /// another version too, so an upgrade asks only for what is new. A move to, from or between
 /// repositories asks for everything again.
 pub(super) fn carry_over(
-    Context {
+    ResolveContext {
         options, inventory, ..
-    }: &Context,
-    wanted: &Wanted,
+    }: &ResolveContext,
+    wanted: &ParsedRequirement,
     previous: Option<&Entry>,
     mut artifact: Artifact<VerifiedComponent>,
     notes: Vec<String>,
 ) -> Result<ResolvedProvider, Error> {
-    let mut carrier = Carrier {
+    let mut carrier = ApprovalCarrier {
         options,
         wanted,
         notes,
@@ -106,16 +108,16 @@ fn without_widened(
 
 /// Carries the approvals of one provider over, and collects what [`ResolvedProvider`] reports about
 /// them.
-struct Carrier<'a> {
+struct ApprovalCarrier<'a> {
     options: &'a ResolveOptions,
-    wanted: &'a Wanted,
+    wanted: &'a ParsedRequirement,
     notes: Vec<String>,
     unused: Grants,
     earlier: Grants,
     renewed_hosts: Grants,
 }
 
-impl Carrier<'_> {
+impl ApprovalCarrier<'_> {
     /// The approvals that go into the new entry: what is `asked` for except the `unapproved` part
     /// and, unless the operator prunes, the unused part of `before`. An approval that nothing asks
     /// for may be for other tags or for code that is yet to be merged, so only the operator can
@@ -166,7 +168,7 @@ impl Carrier<'_> {
         self.notes.extend(
             instances
                 .iter()
-                .flat_map(|allow| listed::dropped(allow, &needs)),
+                .flat_map(|allow| request_lists::dropped(allow, &needs)),
         );
         self.notes.dedup();
 
@@ -203,7 +205,7 @@ impl Carrier<'_> {
     ) {
         self.earlier = previous.approved.clone();
         if previous.hash != locked.hash {
-            self.renewed_hosts.net = pins::renewed(&previous.approved, asked);
+            self.renewed_hosts.net = host_pins::renewed(&previous.approved, asked);
         }
 
         // The approvals for what only the earlier version needed are dropped.
@@ -226,7 +228,7 @@ impl Carrier<'_> {
         };
         let narrower: Vec<_> = pins
             .iter()
-            .flat_map(|pin| listed::narrowed(pin, asked))
+            .flat_map(|pin| request_lists::narrowed(pin, asked))
             .collect();
         let net = pins
             .into_iter()
@@ -344,9 +346,9 @@ impl Carrier<'_> {
 
         // A host that is now asked for only with other lists of requests gets those lists.
         for host in narrowed.net.clone() {
-            if listed::is_superseded(&host, asked) {
+            if request_lists::is_superseded(&host, asked) {
                 narrowed.net.remove(&host);
-                narrowed.net.extend(listed::narrowed(&host, asked));
+                narrowed.net.extend(request_lists::narrowed(&host, asked));
                 self.unused.net.extend(approved.net.get(&host).cloned());
             }
         }

@@ -3,13 +3,13 @@
 use pravo_model::capability::Grants;
 use semver::Version;
 
-use super::version::{self, Preference};
-use super::{Context, Installer, VerifiedComponent};
+use super::version::{self, VersionPreference};
+use super::{Installer, ResolveContext, VerifiedComponent};
 use crate::binaries::Platform;
-use crate::error::listed;
-use crate::requirement::Wanted;
-use crate::signature::{Policy, Verdict};
-use crate::source::{ComponentOffer, Search};
+use crate::error::comma_separated;
+use crate::requirement::ParsedRequirement;
+use crate::signature::{SignaturePolicy, SignatureVerdict};
+use crate::source::{ComponentOffer, ProviderSearch};
 use crate::{
     Artifact, Component, ContentHash, Entry, Error, LockedComponent, Manifest, OciError, Origin,
     oci,
@@ -17,15 +17,15 @@ use crate::{
 
 /// Finds and verifies one WebAssembly component.
 pub(crate) struct ComponentInstaller<'i> {
-    context: &'i Context,
-    wanted: &'i Wanted,
+    context: &'i ResolveContext,
+    wanted: &'i ParsedRequirement,
     /// The entry in the lock file, unless `$source` has changed since.
     locked: Option<&'i LockedComponent>,
 }
 
 impl<'i> ComponentInstaller<'i> {
     /// Finds the component's entry in the lock file, unless `$source` now names another origin.
-    pub fn new(context: &'i Context, wanted: &'i Wanted) -> Self {
+    pub fn new(context: &'i ResolveContext, wanted: &'i ParsedRequirement) -> Self {
         let locked = context.lock.component(&wanted.package).filter(|locked| {
             wanted
                 .origin
@@ -43,10 +43,10 @@ impl<'i> ComponentInstaller<'i> {
     /// in the root's cache is used.
     fn fetch(
         &self,
-        search: &Search<'_, ComponentOffer>,
+        search: &ProviderSearch<'_, ComponentOffer>,
         version: &Version,
         pinned: Option<&LockedComponent>,
-        policy: &Policy<'_>,
+        policy: &SignaturePolicy<'_>,
         notes: &mut Vec<String>,
     ) -> Result<ComponentOffer, Error> {
         let cached = || self.cached(search, pinned?, policy);
@@ -65,7 +65,7 @@ impl<'i> ComponentInstaller<'i> {
             None => {
                 let Some(offer) = cached() else {
                     return Err(match pinned {
-                        Some(locked) => self.vanished(search, locked),
+                        Some(locked) => self.missing_version_error(search, locked),
                         None => self.not_found(search),
                     });
                 };
@@ -82,8 +82,8 @@ impl<'i> ComponentInstaller<'i> {
     /// Looks for the pinned component in the user's other sources. A signature is for one manifest,
     /// so a signed component needs a registry that has the same manifest. `None` for a pull
     /// request's own pin, which proves nothing about where its bytes come from.
-    fn mirrored(&self, locked: &LockedComponent) -> Option<ComponentOffer> {
-        let Context {
+    fn find_in_mirrors(&self, locked: &LockedComponent) -> Option<ComponentOffer> {
+        let ResolveContext {
             catalog,
             inventory,
             oci,
@@ -117,9 +117,9 @@ impl<'i> ComponentInstaller<'i> {
     /// component, and so may have written the copy.
     fn cached(
         &self,
-        search: &Search<'_, ComponentOffer>,
+        search: &ProviderSearch<'_, ComponentOffer>,
         locked: &LockedComponent,
-        policy: &Policy<'_>,
+        policy: &SignaturePolicy<'_>,
     ) -> Option<ComponentOffer> {
         let inventory = &self.context.inventory;
         let cache = self.context.inventory.cache();
@@ -144,7 +144,11 @@ impl<'i> ComponentInstaller<'i> {
     }
 
     /// The error for a pinned version that its source does not have.
-    fn vanished(&self, search: &Search<'_, ComponentOffer>, locked: &LockedComponent) -> Error {
+    fn missing_version_error(
+        &self,
+        search: &ProviderSearch<'_, ComponentOffer>,
+        locked: &LockedComponent,
+    ) -> Error {
         let LockedComponent {
             package,
             version,
@@ -170,7 +174,8 @@ impl<'i> ComponentInstaller<'i> {
                 version::newest(&versions.available)
             ),
         };
-        self.wanted.no_version(&listed(&search.places), &found)
+        self.wanted
+            .no_version(&comma_separated(&search.places), &found)
     }
 
     /// Judges the signatures of an offer: those in its registry or, for the cached copy of a pinned
@@ -178,9 +183,9 @@ impl<'i> ComponentInstaller<'i> {
     fn check_signatures(
         &self,
         offer: &ComponentOffer,
-        policy: &Policy<'_>,
+        policy: &SignaturePolicy<'_>,
         pinned: Option<&LockedComponent>,
-    ) -> Result<Verdict, Error> {
+    ) -> Result<SignatureVerdict, Error> {
         match (offer.origin.repository(), &offer.manifest, pinned) {
             (Some(name), Some(manifest), _) => policy.judge(
                 &self.context.oci.repository(name),
@@ -219,7 +224,7 @@ impl<'i> ComponentInstaller<'i> {
                 expected: expected.to_string(),
             });
         }
-        if self.wanted.fits(&manifest.version) {
+        if self.wanted.allows_version(&manifest.version) {
             Ok(manifest)
         } else {
             Err(self.wanted.no_version(&from, &manifest.version.to_string()))
@@ -230,11 +235,11 @@ impl<'i> ComponentInstaller<'i> {
 impl Installer for ComponentInstaller<'_> {
     type Offer = ComponentOffer;
 
-    fn preference(search: &Search<'_, ComponentOffer>) -> Preference {
+    fn preference(search: &ProviderSearch<'_, ComponentOffer>) -> VersionPreference {
         if search.is_oci() {
-            Preference::Release
+            VersionPreference::Release
         } else {
-            Preference::Highest
+            VersionPreference::Highest
         }
     }
 
@@ -252,7 +257,7 @@ impl Installer for ComponentInstaller<'_> {
 
     /// The source that `$source` names, or else the locked one if the version is pinned, or else
     /// the default.
-    fn search(&self, is_pinned: bool) -> Result<Search<'_, ComponentOffer>, Error> {
+    fn search(&self, is_pinned: bool) -> Result<ProviderSearch<'_, ComponentOffer>, Error> {
         let pinned = match self.locked {
             Some(locked) if is_pinned => Some(&locked.source),
             _ => None,
@@ -264,12 +269,12 @@ impl Installer for ComponentInstaller<'_> {
         )
     }
 
-    fn not_found(&self, search: &Search<'_, ComponentOffer>) -> Error {
+    fn not_found(&self, search: &ProviderSearch<'_, ComponentOffer>) -> Error {
         if search.is_oci() {
             return OciError::NoVersions {
                 repository: search.to_string(),
             }
-            .of(&self.wanted.package);
+            .for_package(&self.wanted.package);
         }
         Error::unknown(&self.wanted.package, &self.context.options.provider_dirs)
     }
@@ -278,7 +283,7 @@ impl Installer for ComponentInstaller<'_> {
     /// builds its entry for the lock file, as yet without approvals.
     fn install(
         &self,
-        search: &Search<'_, ComponentOffer>,
+        search: &ProviderSearch<'_, ComponentOffer>,
         version: &Version,
         is_pinned: bool,
         notes: &mut Vec<String>,
@@ -290,12 +295,13 @@ impl Installer for ComponentInstaller<'_> {
             .lock
             .component(package)
             .and_then(|previous| previous.signer.as_ref());
-        let policy = Policy::new(package, &self.context.options.signatures, previous_signer)?;
+        let policy =
+            SignaturePolicy::new(package, &self.context.options.signatures, previous_signer)?;
 
         let offer = match (self.fetch(search, version, pinned, &policy, notes), pinned) {
             (Ok(offer), _) => offer,
             (Err(error), Some(locked)) if !search.is_single() => {
-                let offer = self.mirrored(locked).ok_or(error)?;
+                let offer = self.find_in_mirrors(locked).ok_or(error)?;
                 notes.push(format!("from {}, which has the pinned hash", offer.from));
                 offer
             }
@@ -307,7 +313,7 @@ impl Installer for ComponentInstaller<'_> {
         if let Some(locked) = pinned {
             check_pins(&offer, hash, locked)?;
         }
-        let Verdict {
+        let SignatureVerdict {
             signer,
             is_approved,
             note,
@@ -330,7 +336,7 @@ impl Installer for ComponentInstaller<'_> {
             // An upgrade of everything is routine, so it is no sign that the user knows about the
             // move.
             if !self.context.options.upgraded.contains(package) {
-                return Err(moved.of(package));
+                return Err(moved.for_package(package));
             }
             notes.push(moved.to_string());
         }
@@ -379,7 +385,7 @@ fn check_pins(
     locked: &LockedComponent,
 ) -> Result<(), Error> {
     match moved_tag(offer, locked) {
-        Some(moved) => Err(moved.of(&locked.package)),
+        Some(moved) => Err(moved.for_package(&locked.package)),
         None if locked.hash != hash && offer.origin != Origin::Bundled => {
             Err(locked.tampered(offer.from.clone(), hash))
         }

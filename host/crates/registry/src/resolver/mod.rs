@@ -10,12 +10,12 @@
 mod approval;
 mod binary;
 mod component;
-mod following;
-mod leading;
-mod listed;
-mod pins;
+mod host_pins;
 mod project;
+mod request_lists;
 mod resolution;
+mod terraform_lock_changes;
+mod terraform_lock_update;
 #[cfg(test)]
 mod tests;
 mod version;
@@ -29,10 +29,10 @@ use semver::Version;
 pub(crate) use self::binary::BinaryInstaller;
 pub(crate) use self::component::ComponentInstaller;
 pub use self::resolution::{Resolution, ResolvedProvider, VerifiedComponent};
-use self::version::Preference;
+use self::version::VersionPreference;
 use crate::binaries::{Platform, TerraformSetup};
-use crate::requirement::{Wanted, wanted};
-use crate::source::{Catalog, ConfiguredCatalog, Search};
+use crate::requirement::{ParsedRequirement, parse_requirements};
+use crate::source::{Catalog, ConfiguredCatalog, ProviderSearch};
 use crate::{
     Artifact, Entry, Error, Inventory, Kind, LockFile, OciSettings, Package, Requirement,
     SignatureSettings, oci,
@@ -72,13 +72,13 @@ pub struct ResolveOptions {
 /// Finds and verifies the providers of a root. It writes only to the shared cache of binaries, and
 /// runs nothing.
 pub struct Resolver {
-    context: Context,
+    context: ResolveContext,
     /// Components first, and then sorted by package.
-    wanted: Vec<(Kind, Wanted)>,
+    wanted: Vec<(Kind, ParsedRequirement)>,
 }
 
 /// What all providers are resolved against.
-pub(crate) struct Context {
+pub(crate) struct ResolveContext {
     pub inventory: Inventory,
     pub options: ResolveOptions,
     pub lock: LockFile,
@@ -97,12 +97,12 @@ impl Resolver {
         requirements: &[Requirement],
         lock: LockFile,
     ) -> Result<Self, Error> {
-        Self::with_context(Context::new(inventory, options, lock), requirements)
+        Self::with_context(ResolveContext::new(inventory, options, lock), requirements)
     }
 
     /// Parses the requirements, except those of reattached binaries, and decides their kinds. Fails
     /// if a package that is named for an upgrade is not required.
-    fn with_context(context: Context, requirements: &[Requirement]) -> Result<Self, Error> {
+    fn with_context(context: ResolveContext, requirements: &[Requirement]) -> Result<Self, Error> {
         let is_needed = |requirement: &&Requirement| {
             !requirement
                 .package
@@ -110,9 +110,9 @@ impl Resolver {
                 .is_ok_and(|package| context.is_reattached(&package))
         };
         let with_kind = |wanted| Ok((context.kind(&wanted)?, wanted));
-        let mut wanted = wanted(requirements.iter().filter(is_needed))?
+        let mut wanted = parse_requirements(requirements.iter().filter(is_needed))?
             .into_iter()
-            .map(|wanted| wanted.unless_served(Some(&context.lock)))
+            .map(|wanted| wanted.without_address_if_served(Some(&context.lock)))
             .map(with_kind)
             .collect::<Result<Vec<_>, Error>>()?;
         wanted.sort_by_key(|(kind, _)| *kind);
@@ -232,7 +232,7 @@ impl Resolver {
     }
 }
 
-impl Context {
+impl ResolveContext {
     /// Sets up the catalog of sources and the client for OCI registries from the user's options.
     pub fn new(inventory: Inventory, options: ResolveOptions, lock: LockFile) -> Self {
         let catalog = Box::new(ConfiguredCatalog {
@@ -268,7 +268,7 @@ impl Context {
     /// a package keeps the kind that it is locked as, except that an upgrade replaces a binary with
     /// a component if there is one. A new package is a component if there is one.
     /// [`Self::stand_in`] makes an exception for Terraform's modules.
-    pub fn kind(&self, wanted: &Wanted) -> Result<Kind, Error> {
+    pub fn kind(&self, wanted: &ParsedRequirement) -> Result<Kind, Error> {
         if wanted.address.is_some()
             || self
                 .stand_in(wanted)?
@@ -300,7 +300,7 @@ pub(crate) trait Installer {
     type Offer;
 
     /// How the versions of these sources are ranked.
-    fn preference(search: &Search<'_, Self::Offer>) -> Preference;
+    fn preference(search: &ProviderSearch<'_, Self::Offer>) -> VersionPreference;
 
     /// The entry whose approvals carry over.
     fn previous(&self) -> Option<Entry>;
@@ -322,15 +322,15 @@ pub(crate) trait Installer {
     }
 
     /// The sources to ask. `is_pinned` is true if the locked version is being kept.
-    fn search(&self, is_pinned: bool) -> Result<Search<'_, Self::Offer>, Error>;
+    fn search(&self, is_pinned: bool) -> Result<ProviderSearch<'_, Self::Offer>, Error>;
 
     /// The error if no source has any version.
-    fn not_found(&self, search: &Search<'_, Self::Offer>) -> Error;
+    fn not_found(&self, search: &ProviderSearch<'_, Self::Offer>) -> Error;
 
     /// Fetches a version and verifies it. If it is pinned, it must match the locked hashes.
     fn install(
         &self,
-        search: &Search<'_, Self::Offer>,
+        search: &ProviderSearch<'_, Self::Offer>,
         version: &Version,
         is_pinned: bool,
         notes: &mut Vec<String>,
@@ -339,8 +339,8 @@ pub(crate) trait Installer {
 
 /// Resolves one provider of either kind.
 pub(crate) fn resolve_one(
-    context: &Context,
-    wanted: &Wanted,
+    context: &ResolveContext,
+    wanted: &ParsedRequirement,
     installer: &impl Installer,
 ) -> Result<ResolvedProvider, Error> {
     let mut notes = Vec::new();
@@ -363,13 +363,13 @@ pub(crate) fn resolve_one(
 
 /// Decides which version of a provider to use, and installs it.
 fn install_release(
-    context: &Context,
-    wanted: &Wanted,
+    context: &ResolveContext,
+    wanted: &ParsedRequirement,
     installer: &impl Installer,
     notes: &mut Vec<String>,
 ) -> Result<Artifact<VerifiedComponent>, Error> {
     // The locked version stays, unless it is upgraded or `.terraform.lock.hcl` has changed.
-    let changed_version = context.update(wanted)?;
+    let changed_version = context.changed_terraform_version(wanted)?;
     let is_upgrade = context.upgrades(&wanted.package);
     let pinned = if is_upgrade || changed_version.is_some() {
         None
@@ -390,7 +390,7 @@ fn install_release(
             changed_version.or(in_terraform_lock)
         };
         match inherited {
-            Some(required) if context.is_of_modules(&wanted.package) => {
+            Some(required) if context.is_required_by_modules(&wanted.package) => {
                 version::inherit(wanted, &search, required, notes)?
             }
             preferred => version::choose(wanted, installer, &search, preferred, notes)?,

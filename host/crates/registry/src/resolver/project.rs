@@ -6,12 +6,12 @@
 
 use semver::Version;
 
-use super::Context;
-use crate::binaries::config::{Location, TERRAFORM_LOCK};
-use crate::binaries::names::Names;
+use super::ResolveContext;
+use crate::binaries::config::{InstallLocation, TERRAFORM_LOCK};
+use crate::binaries::names::ProviderNames;
 use crate::binaries::{Platform, TerraformSetup, data_directory};
-use crate::requirement::Wanted;
-use crate::source::{BinaryOffer, Place, terraform};
+use crate::requirement::ParsedRequirement;
+use crate::source::{BinaryOffer, SearchPlace, terraform};
 use crate::{Error, Manifest, Origin, Package, bundled};
 
 /// Whether a bundled provider takes the place of its original, and why.
@@ -20,17 +20,20 @@ pub(super) struct StandIn {
     pub note: String,
 }
 
-impl Context {
+impl ResolveContext {
     /// Whether a Terraform module requires a package.
-    pub(super) fn is_of_modules(&self, package: &Package) -> bool {
+    pub(super) fn is_required_by_modules(&self, package: &Package) -> bool {
         self.options.of_modules.contains(package)
     }
 
     /// The version in `.terraform.lock.hcl`, if a module requires the package and `pravo.lock` does
     /// not pin it yet, or has to follow a change.
-    pub(super) fn version_of_project(&self, wanted: &Wanted) -> Result<Option<Version>, Error> {
+    pub(super) fn version_of_project(
+        &self,
+        wanted: &ParsedRequirement,
+    ) -> Result<Option<Version>, Error> {
         if self.lock.entry(&wanted.package).is_some() {
-            return self.update(wanted);
+            return self.changed_terraform_version(wanted);
         }
         match self.locks_for(&wanted.package)? {
             Some(locks) => Ok(locks.terraforms_version(wanted)?.cloned()),
@@ -41,16 +44,17 @@ impl Context {
     /// Decides whether a bundled provider takes the place of its original for a Terraform module.
     /// `None` if there is nothing to decide or to report, as when `$source`, `pravo.lock` or the
     /// user's options have already decided.
-    pub(super) fn stand_in(&self, wanted: &Wanted) -> Result<Option<StandIn>, Error> {
+    pub(super) fn stand_in(&self, wanted: &ParsedRequirement) -> Result<Option<StandIn>, Error> {
         let package = &wanted.package;
         let upgrades = self.upgrades(&wanted.package);
-        let is_outdated = self.lock.component(package).is_some() && self.update(wanted)?.is_some();
+        let is_outdated = self.lock.component(package).is_some()
+            && self.changed_terraform_version(wanted)?.is_some();
         let is_decided = self.lock.entry(package).is_some() && !upgrades && !is_outdated;
         let has_other = self
             .lock
             .component(package)
             .is_some_and(|locked| locked.source != Origin::Bundled);
-        if !self.is_of_modules(package)
+        if !self.is_required_by_modules(package)
             || wanted.kind().is_some()
             || is_decided
             || has_other
@@ -72,7 +76,7 @@ impl Context {
             .version_of_project(wanted)?
             .or_else(|| Some(self.lock.binary(package)?.version.clone()));
         Ok(match used_so_far {
-            _ if !wanted.fits(&version) => {
+            _ if !wanted.allows_version(&version) => {
                 unused(format!("it does not satisfy {}", wanted.constraints()))
             }
             // An older version may not understand the records that a newer one has written.
@@ -99,13 +103,13 @@ impl Context {
         &'s self,
         package: &Package,
         version: &Version,
-        names: &'s Names,
+        names: &'s ProviderNames,
         setup: &'s TerraformSetup,
-    ) -> Option<Place<'s, BinaryOffer>> {
-        if !self.is_of_modules(package) || self.inventory.is_pull_request() {
+    ) -> Option<SearchPlace<'s, BinaryOffer>> {
+        if !self.is_required_by_modules(package) || self.inventory.is_pull_request() {
             return None;
         }
-        let mirror = Location::FilesystemMirror(
+        let mirror = InstallLocation::FilesystemMirror(
             data_directory(&self.inventory.root, &self.inventory.environment).join("providers"),
         );
         let sources = names.all().map(|address| {
@@ -120,6 +124,6 @@ impl Context {
         let sources: Vec<_> = sources
             .filter(|source| matches!(source.fetch(version, &Platform::current()), Ok(Some(_))))
             .collect();
-        (!sources.is_empty()).then_some(Place(sources))
+        (!sources.is_empty()).then_some(SearchPlace(sources))
     }
 }

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use pravo_model::capability::{Capabilities, Capability};
 use pravo_model::schema::ProviderSchema;
 
-use super::leading::LaggingEntry;
+use super::terraform_lock_update::LaggingEntry;
 use crate::binaries::Binary;
 use crate::lock_file::LockedCommands;
-use crate::signature::Proof;
+use crate::signature::SignatureProof;
 use crate::terraform_modules::LockedTree;
 use crate::{
     Artifact, Cache, Component, Entry, Error, LockFile, LockedComponent, LockedModule, Package,
@@ -155,7 +155,7 @@ pub struct VerifiedComponent {
     /// False if it has a signer that is neither locked nor configured, or no longer has the locked
     /// one.
     pub is_signer_approved: bool,
-    pub(super) proof: Option<Proof>,
+    pub(super) proof: Option<SignatureProof>,
     pub(super) cache: Cache,
 }
 
@@ -253,7 +253,7 @@ impl ResolvedProvider {
             Artifact::Component(VerifiedComponent {
                 is_signer_approved: false,
                 ..
-            }) => Err(SignatureError::NotApproved.of(self.package())),
+            }) => Err(SignatureError::NotApproved.for_package(self.package())),
             Artifact::Component(VerifiedComponent {
                 locked,
                 component,

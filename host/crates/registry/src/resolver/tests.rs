@@ -9,11 +9,11 @@ use pravo_model::schema::{ProviderSchema, SCHEMA_FORMAT};
 use tempfile::TempDir;
 
 use super::*;
-use crate::binaries::names::Names;
+use crate::binaries::names::ProviderNames;
 use crate::binaries::{BinaryError, ProviderAddress};
 use crate::manifest::MAX_COMPONENT;
 use crate::manifest::tests::{component, custom};
-use crate::source::{BinaryOffer, ComponentOffer, Payload, Source, SourceError, Versions};
+use crate::source::{BinaryOffer, ComponentOffer, PackageFiles, Source, SourceError, VersionList};
 use crate::{Component, ManifestError, Origin};
 
 const COMPONENT: &str = "pravo.dev/providers/acme/widget";
@@ -29,7 +29,7 @@ struct Shelf {
 }
 
 impl Shelf {
-    fn list(&self, kind: &str) -> Result<Versions, SourceError> {
+    fn list(&self, kind: &str) -> Result<VersionList, SourceError> {
         self.calls.lock().unwrap().push(format!("list {kind}"));
         Ok(self.releases.lock().unwrap().keys().cloned().collect())
     }
@@ -60,7 +60,7 @@ fn widget(version: &str, contents: &str) -> Vec<u8> {
 }
 
 impl Source<ComponentOffer> for Shelf {
-    fn versions(&self) -> Result<Versions, SourceError> {
+    fn versions(&self) -> Result<VersionList, SourceError> {
         self.list("component")
     }
 
@@ -82,7 +82,7 @@ impl Source<ComponentOffer> for Shelf {
 }
 
 impl Source<BinaryOffer> for Shelf {
-    fn versions(&self) -> Result<Versions, SourceError> {
+    fn versions(&self) -> Result<VersionList, SourceError> {
         self.list("binary")
     }
 
@@ -96,7 +96,7 @@ impl Source<BinaryOffer> for Shelf {
         let address: ProviderAddress = "registry.opentofu.org/acme/gadget".parse().unwrap();
         Ok(Some(BinaryOffer {
             address,
-            payload: Payload::Directory(directory),
+            payload: PackageFiles::Directory(directory),
             hashes: BTreeMap::new(),
             signer: None,
         }))
@@ -113,18 +113,18 @@ impl Catalog for Shelf {
         package: &'s Package,
         _: Option<&Origin>,
         _: &'s oci::Client,
-    ) -> Result<Search<'s, ComponentOffer>, Error> {
-        Ok(Search::of(package, Box::new(self.clone())))
+    ) -> Result<ProviderSearch<'s, ComponentOffer>, Error> {
+        Ok(ProviderSearch::of(package, Box::new(self.clone())))
     }
 
     fn binaries<'s>(
         &'s self,
         package: &'s Package,
-        _: &'s Names,
+        _: &'s ProviderNames,
         _: &'s TerraformSetup,
         _: &'s oci::Client,
-    ) -> Result<Search<'s, BinaryOffer>, Error> {
-        Ok(Search::of(package, Box::new(self.clone())))
+    ) -> Result<ProviderSearch<'s, BinaryOffer>, Error> {
+        Ok(ProviderSearch::of(package, Box::new(self.clone())))
     }
 }
 
@@ -178,9 +178,9 @@ impl Root {
         let lock = LockFile::read(self.directory.path())
             .unwrap()
             .unwrap_or_default();
-        let context = Context {
+        let context = ResolveContext {
             catalog: Box::new(self.shelf.clone()),
-            ..Context::new(self.inventory(), self.options.clone(), lock)
+            ..ResolveContext::new(self.inventory(), self.options.clone(), lock)
         };
         Resolver::with_context(context, &self.requirements).unwrap()
     }

@@ -7,9 +7,9 @@ use semver::Version;
 
 use super::Installer;
 use crate::binaries::config::TERRAFORM_LOCK;
-use crate::error::listed;
-use crate::requirement::Wanted;
-use crate::source::Search;
+use crate::error::comma_separated;
+use crate::requirement::ParsedRequirement;
+use crate::source::ProviderSearch;
 use crate::{About, Error};
 
 /// The maximum number of versions in a message.
@@ -17,7 +17,7 @@ const MAX_LISTED: usize = 12;
 
 /// How the versions that satisfy the constraints are ranked.
 #[derive(Clone, Copy)]
-pub(crate) enum Preference {
+pub(crate) enum VersionPreference {
     /// The highest version wins. Without a constraint, that may be a pre-release.
     Highest,
     /// As in Terraform: a pre-release is used only if a constraint names it, and `1.2.3` is
@@ -25,10 +25,10 @@ pub(crate) enum Preference {
     Release,
 }
 
-impl Preference {
+impl VersionPreference {
     /// Whether a version may be chosen for a requirement.
-    fn admits(self, version: &Version, wanted: &Wanted) -> bool {
-        wanted.fits(version)
+    fn admits(self, version: &Version, wanted: &ParsedRequirement) -> bool {
+        wanted.allows_version(version)
             && (matches!(self, Self::Highest) || version.pre.is_empty() || wanted.has_constraints())
     }
 
@@ -46,9 +46,9 @@ impl Preference {
 /// Keeps the locked version, which must still satisfy the constraints. A single artifact may have
 /// another version by now, so it is checked once it has been fetched.
 pub(super) fn keep<Offer>(
-    wanted: &Wanted,
+    wanted: &ParsedRequirement,
     locked: &Version,
-    search: &Search<'_, Offer>,
+    search: &ProviderSearch<'_, Offer>,
 ) -> Result<Version, Error> {
     if !search.is_single() {
         wanted.check_version(locked)?;
@@ -59,8 +59,8 @@ pub(super) fn keep<Offer>(
 /// Returns `version`, which `.terraform.lock.hcl` has. As in Terraform, it is an error if that
 /// version does not satisfy the constraints or is not available.
 pub(super) fn inherit<Offer>(
-    wanted: &Wanted,
-    search: &Search<'_, Offer>,
+    wanted: &ParsedRequirement,
+    search: &ProviderSearch<'_, Offer>,
     version: Version,
     notes: &mut Vec<String>,
 ) -> Result<Version, Error> {
@@ -70,7 +70,7 @@ pub(super) fn inherit<Offer>(
         problem: problem.into(),
         about,
     };
-    if !wanted.fits(&version) {
+    if !wanted.allows_version(&version) {
         return Err(unusable(
             format!("does not satisfy {}", wanted.constraints()),
             About::Version,
@@ -88,13 +88,13 @@ pub(super) fn inherit<Offer>(
 /// Chooses the inherited version if it is available and satisfies the constraints, and otherwise
 /// the best version that does.
 pub(super) fn choose<I: Installer>(
-    wanted: &Wanted,
+    wanted: &ParsedRequirement,
     installer: &I,
-    search: &Search<'_, I::Offer>,
+    search: &ProviderSearch<'_, I::Offer>,
     inherited: Option<Version>,
     notes: &mut Vec<String>,
 ) -> Result<Version, Error> {
-    let inherited = inherited.filter(|version| wanted.fits(version));
+    let inherited = inherited.filter(|version| wanted.allows_version(version));
     let admits = |version: &Version| I::preference(search).admits(version, wanted);
     let versions = search.versions(|version| {
         inherited
@@ -131,7 +131,7 @@ pub(super) fn choose<I: Installer>(
         Error::Version {
             package: wanted.package.clone(),
             constraints: constraints.into(),
-            from: listed(&search.places).into(),
+            from: comma_separated(&search.places).into(),
             found: newest(&available).into(),
         }
     })
@@ -143,6 +143,6 @@ pub(super) fn newest(versions: &BTreeSet<Version>) -> String {
     format!(
         "{}{}",
         if older > 0 { "…, " } else { "" },
-        listed(versions.iter().skip(older))
+        comma_separated(versions.iter().skip(older))
     )
 }

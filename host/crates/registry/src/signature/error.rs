@@ -47,7 +47,7 @@ pub enum SignatureError {
 }
 
 impl SignatureError {
-    pub(crate) fn of(self, package: &Package) -> Error {
+    pub(crate) fn for_package(self, package: &Package) -> Error {
         Error::Signature {
             package: package.clone(),
             error: Box::new(self),

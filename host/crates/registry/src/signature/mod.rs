@@ -19,7 +19,7 @@ mod signer;
 mod verify;
 
 pub use self::error::SignatureError;
-pub(crate) use self::policy::{Policy, Verdict};
-pub(crate) use self::proof::Proof;
+pub(crate) use self::policy::{SignaturePolicy, SignatureVerdict};
+pub(crate) use self::proof::SignatureProof;
 pub use self::settings::SignatureSettings;
 pub use self::signer::Signer;

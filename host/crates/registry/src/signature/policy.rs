@@ -2,10 +2,10 @@
 
 use std::collections::HashSet;
 
-use super::settings::Trusted;
-use super::verify::{Anchors, Problem};
-use super::{Proof, SignatureError, SignatureSettings, Signer, find};
-use crate::error::listed;
+use super::settings::TrustedSigner;
+use super::verify::{SignatureProblem, TrustAnchors};
+use super::{SignatureError, SignatureProof, SignatureSettings, Signer, find};
+use crate::error::comma_separated;
 use crate::oci::{FetchedManifest, Repository};
 use crate::source::OciError;
 use crate::{Cache, Error, LockedComponent, Origin, Package};
@@ -16,27 +16,27 @@ const NOT_SIGNED: &str = "not signed";
 const NO_PINNED_SIGNER: &str = "not verified: pravo.lock pins no signer";
 
 /// Which signatures one package needs, according to the user's settings and the lock file.
-pub(crate) struct Policy<'p> {
+pub(crate) struct SignaturePolicy<'p> {
     package: &'p Package,
     settings: &'p SignatureSettings,
     /// If there are any, one of them must have signed.
-    configured: Vec<Trusted>,
+    configured: Vec<TrustedSigner>,
     /// The signer in the lock file.
     previous: Option<&'p Signer>,
 }
 
 /// The outcome of judging a component's signatures: the signer to pin, and whether that needs
 /// approval.
-pub(crate) struct Verdict {
+pub(crate) struct SignatureVerdict {
     pub signer: Option<Signer>,
     pub is_approved: bool,
     /// Why there is no signer, if that is worth saying.
     pub note: Option<String>,
     /// The signer's signature, if it was fetched.
-    pub proof: Option<Proof>,
+    pub proof: Option<SignatureProof>,
 }
 
-impl Verdict {
+impl SignatureVerdict {
     fn new(signer: Option<&Signer>, is_approved: bool) -> Self {
         Self {
             signer: signer.cloned(),
@@ -70,15 +70,15 @@ impl SignatureSettings {
         if signer == approved || (approved.is_none() && !self.required) {
             return Ok(true);
         }
-        let policy = Policy::new(package, self, approved)?;
+        let policy = SignaturePolicy::new(package, self, approved)?;
         Ok(signer.is_some_and(|signer| policy.is_approved(signer)))
     }
 }
 
 /// The outcome for each signature of a manifest.
-struct Findings(Vec<Result<Signer, Problem>>);
+struct SignatureFindings(Vec<Result<Signer, SignatureProblem>>);
 
-impl<'p> Policy<'p> {
+impl<'p> SignaturePolicy<'p> {
     /// The policy for a package whose signer in the lock file is `previous`. Fails if a configured
     /// key cannot be read.
     pub fn new(
@@ -91,7 +91,7 @@ impl<'p> Policy<'p> {
             settings,
             configured: settings
                 .signers_of(package)
-                .map_err(|error| error.of(package))?,
+                .map_err(|error| error.for_package(package))?,
             previous,
         })
     }
@@ -103,14 +103,14 @@ impl<'p> Policy<'p> {
 
     /// Judges a component that is not from a registry, and so has no signature. If it had a signer
     /// before, losing that needs approval.
-    pub fn judge_local(&self, from: &str, is_bundled: bool) -> Result<Verdict, Error> {
+    pub fn judge_local(&self, from: &str, is_bundled: bool) -> Result<SignatureVerdict, Error> {
         if self.settings.required && !is_bundled {
             return Err(SignatureError::NotFromRegistry {
                 from: from.to_owned(),
             }
-            .of(self.package));
+            .for_package(self.package));
         }
-        Ok(Verdict::new(None, self.previous.is_none()))
+        Ok(SignatureVerdict::new(None, self.previous.is_none()))
     }
 
     /// Fetches, verifies and judges the signatures of a manifest. `is_pinned` is true if that
@@ -121,7 +121,7 @@ impl<'p> Policy<'p> {
         manifest: &FetchedManifest,
         from: &str,
         is_pinned: bool,
-    ) -> Result<Verdict, Error> {
+    ) -> Result<SignatureVerdict, Error> {
         let signatures = find::signatures(repository, manifest.digest);
         let is_optional = self.previous.is_none() && !self.is_enforced();
         // A pinned component without a signer stays that way. Otherwise a lock file would become
@@ -133,20 +133,23 @@ impl<'p> Policy<'p> {
             } else {
                 NO_PINNED_SIGNER
             };
-            return Ok(Verdict::unsigned(note.to_owned()));
+            return Ok(SignatureVerdict::unsigned(note.to_owned()));
         }
         if is_optional
             && let Err(error) = &signatures
             && find::is_refusal(error)
         {
-            return Ok(Verdict::unsigned(format!(
+            return Ok(SignatureVerdict::unsigned(format!(
                 "not verified: its signatures cannot be looked up: {error}"
             )));
         }
 
-        let signatures = signatures.map_err(|error| OciError::from(error).of(self.package))?;
-        let anchors = self.anchors().map_err(|error| error.of(self.package))?;
-        let findings = Findings(
+        let signatures =
+            signatures.map_err(|error| OciError::from(error).for_package(self.package))?;
+        let anchors = self
+            .anchors()
+            .map_err(|error| error.for_package(self.package))?;
+        let findings = SignatureFindings(
             signatures
                 .iter()
                 .map(|signature| anchors.verify(signature, manifest.digest))
@@ -154,14 +157,14 @@ impl<'p> Policy<'p> {
         );
         let verdict = self
             .decide(&findings, from.to_owned(), is_pinned)
-            .map_err(|error| error.of(self.package))?;
+            .map_err(|error| error.for_package(self.package))?;
 
         // The chosen signer's signature is kept, so that it can be verified without the registry.
         let chosen = findings.0.iter().zip(signatures).find(|(finding, _)| {
             finding.is_ok() && finding.as_ref().ok() == verdict.signer.as_ref()
         });
-        Ok(Verdict {
-            proof: chosen.map(|(_, signature)| Proof {
+        Ok(SignatureVerdict {
+            proof: chosen.map(|(_, signature)| SignatureProof {
                 manifest: manifest.bytes.clone(),
                 signature,
             }),
@@ -170,19 +173,26 @@ impl<'p> Policy<'p> {
     }
 
     /// Judges the copy of a locked component by the signature in the cache.
-    pub fn judge_cached(&self, locked: &LockedComponent, cache: &Cache) -> Result<Verdict, Error> {
+    pub fn judge_cached(
+        &self,
+        locked: &LockedComponent,
+        cache: &Cache,
+    ) -> Result<SignatureVerdict, Error> {
         let Some(signer) = &locked.signer else {
-            return Ok(Verdict::unsigned(NO_PINNED_SIGNER.to_owned()));
+            return Ok(SignatureVerdict::unsigned(NO_PINNED_SIGNER.to_owned()));
         };
-        let anchors = self.anchors().map_err(|error| error.of(self.package))?;
-        if Proof::read(cache, locked).is_some_and(|proof| proof.confirms(locked, &anchors)) {
-            return Ok(Verdict::new(Some(signer), true));
+        let anchors = self
+            .anchors()
+            .map_err(|error| error.for_package(self.package))?;
+        if SignatureProof::read(cache, locked).is_some_and(|proof| proof.confirms(locked, &anchors))
+        {
+            return Ok(SignatureVerdict::new(Some(signer), true));
         }
         Err(SignatureError::NotCached {
             from: release(locked),
             expected: signer.to_string(),
         }
-        .of(self.package))
+        .for_package(self.package))
     }
 
     /// Checks that the user's configuration accepts what an entry of the lock file claims. No
@@ -215,14 +225,14 @@ impl<'p> Policy<'p> {
             expected,
             found,
         }
-        .of(self.package))
+        .for_package(self.package))
     }
 
     /// What signatures are verified against: the configured keys, the pinned key and the trusted
     /// root.
-    fn anchors(&self) -> Result<Anchors, SignatureError> {
+    fn anchors(&self) -> Result<TrustAnchors, SignatureError> {
         let configured = self.configured.iter().filter_map(|trusted| {
-            if let Trusted::Key(key) = trusted {
+            if let TrustedSigner::Key(key) = trusted {
                 Some(key)
             } else {
                 None
@@ -233,7 +243,7 @@ impl<'p> Policy<'p> {
         } else {
             None
         };
-        Anchors::new(
+        TrustAnchors::new(
             configured.chain(pinned).cloned().collect(),
             self.settings.trusted_root.as_deref(),
         )
@@ -244,10 +254,10 @@ impl<'p> Policy<'p> {
     /// allowed.
     fn decide(
         &self,
-        findings: &Findings,
+        findings: &SignatureFindings,
         from: String,
         is_pinned: bool,
-    ) -> Result<Verdict, SignatureError> {
+    ) -> Result<SignatureVerdict, SignatureError> {
         let allowed: Vec<&Signer> = findings
             .0
             .iter()
@@ -258,7 +268,7 @@ impl<'p> Policy<'p> {
             .previous
             .is_some_and(|previous| allowed.contains(&previous))
         {
-            return Ok(Verdict::new(self.previous, true));
+            return Ok(SignatureVerdict::new(self.previous, true));
         }
 
         let best = allowed
@@ -281,13 +291,18 @@ impl<'p> Policy<'p> {
                     found,
                 })
             }
-            (Some(signer), _) => Ok(Verdict::new(Some(*signer), self.is_approved(signer))),
+            (Some(signer), _) => Ok(SignatureVerdict::new(
+                Some(*signer),
+                self.is_approved(signer),
+            )),
             (None, _) if self.settings.required => Err(SignatureError::Required { from, found }),
-            (None, _) if findings.0.contains(&Err(Problem::OtherSubject)) => {
+            (None, _) if findings.0.contains(&Err(SignatureProblem::OtherSubject)) => {
                 Err(SignatureError::Invalid { from, found })
             }
-            (None, _) if findings.0.is_empty() => Ok(Verdict::unsigned(NOT_SIGNED.to_owned())),
-            (None, _) => Ok(Verdict::unsigned(format!(
+            (None, _) if findings.0.is_empty() => {
+                Ok(SignatureVerdict::unsigned(NOT_SIGNED.to_owned()))
+            }
+            (None, _) => Ok(SignatureVerdict::unsigned(format!(
                 "not verified: {found} (see signatures in config.toml)"
             ))),
         }
@@ -306,7 +321,7 @@ impl<'p> Policy<'p> {
     fn configured_signers(&self) -> String {
         self.configured
             .iter()
-            .map(Trusted::to_string)
+            .map(TrustedSigner::to_string)
             .collect::<Vec<_>>()
             .join(" or ")
     }
@@ -324,13 +339,15 @@ impl<'p> Policy<'p> {
     }
 }
 
-impl Findings {
+impl SignatureFindings {
     /// Lists what was found, without repetitions, for a message.
     fn describe(&self) -> String {
-        let describe = |finding: &Result<Signer, Problem>| {
-            finding.as_ref().map_or_else(Problem::to_string, |signer| {
-                format!("a signature by {signer}")
-            })
+        let describe = |finding: &Result<Signer, SignatureProblem>| {
+            finding
+                .as_ref()
+                .map_or_else(SignatureProblem::to_string, |signer| {
+                    format!("a signature by {signer}")
+                })
         };
         let mut seen = HashSet::new();
         let distinct: Vec<String> = self
@@ -343,7 +360,7 @@ impl Findings {
             0 => "it has no signature".to_owned(),
             count => format!(
                 "it has {}{}",
-                listed(distinct.iter().take(MAX_DESCRIBED)),
+                comma_separated(distinct.iter().take(MAX_DESCRIBED)),
                 if count > MAX_DESCRIBED { ", …" } else { "" }
             ),
         }

@@ -10,7 +10,7 @@ use std::io;
 use serde::{Deserialize, Serialize};
 
 use super::find::Signature;
-use super::verify::Anchors;
+use super::verify::TrustAnchors;
 use crate::oci::Manifest;
 use crate::{Cache, ContentHash, Error, LockedComponent, files};
 
@@ -20,12 +20,12 @@ const MAX_BYTES: usize = 16 << 20;
 
 /// An OCI manifest, and a signature of it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Proof {
+pub(crate) struct SignatureProof {
     pub(super) manifest: Vec<u8>,
     pub(super) signature: Signature,
 }
 
-impl Proof {
+impl SignatureProof {
     /// Writes the proof to the root's cache, under the digest of its manifest.
     pub fn store(&self, cache: &Cache) -> Result<(), Error> {
         let path = cache.signature_path(ContentHash::of(&self.manifest));
@@ -44,7 +44,7 @@ impl Proof {
 
     /// Whether the entry's signer has signed the entry's manifest, and that has the entry's
     /// component as its one layer.
-    pub(super) fn confirms(&self, locked: &LockedComponent, anchors: &Anchors) -> bool {
+    pub(super) fn confirms(&self, locked: &LockedComponent, anchors: &TrustAnchors) -> bool {
         let digest = ContentHash::of(&self.manifest);
         let has_component = |manifest: Manifest| matches!(&manifest.layers[..], [layer] if layer.digest == locked.hash);
         locked.manifest == Some(digest)

@@ -28,7 +28,7 @@ pub struct SignatureSettings {
 #[serde(try_from = "WrittenRule")]
 struct Rule {
     providers: String,
-    signer: Trusted<PathBuf>,
+    signer: TrustedSigner<PathBuf>,
 }
 
 #[derive(Deserialize)]
@@ -42,7 +42,7 @@ struct WrittenRule {
 
 /// A signer that the user trusts.
 #[derive(Clone, Debug)]
-pub(super) enum Trusted<Key = PublicKey> {
+pub(super) enum TrustedSigner<Key = PublicKey> {
     Key(Key),
     /// The identity is a pattern.
     Keyless {
@@ -75,11 +75,11 @@ impl TryFrom<WrittenRule> for Rule {
         match (key, identity, issuer) {
             (Some(key), None, None) => Ok(Self {
                 providers,
-                signer: Trusted::Key(key),
+                signer: TrustedSigner::Key(key),
             }),
             (None, Some(identity), Some(issuer)) => Ok(Self {
                 providers,
-                signer: Trusted::Keyless { identity, issuer },
+                signer: TrustedSigner::Keyless { identity, issuer },
             }),
             _ => Err("a signer must have either a key, or an identity and an issuer".to_owned()),
         }
@@ -90,7 +90,7 @@ impl SignatureSettings {
     /// The keys and the trusted root.
     pub fn files(&self) -> impl Iterator<Item = &PathBuf> {
         let keys = self.signers.iter().filter_map(|rule| {
-            if let Trusted::Key(path) = &rule.signer {
+            if let TrustedSigner::Key(path) = &rule.signer {
                 Some(path)
             } else {
                 None
@@ -102,7 +102,7 @@ impl SignatureSettings {
     /// Resolves the paths of the keys and of the trusted root against `directory`.
     pub(crate) fn resolve_paths(&mut self, directory: &Path) {
         let keys = self.signers.iter_mut().filter_map(|rule| {
-            if let Trusted::Key(path) = &mut rule.signer {
+            if let TrustedSigner::Key(path) = &mut rule.signer {
                 Some(path)
             } else {
                 None
@@ -113,10 +113,13 @@ impl SignatureSettings {
     }
 
     /// The signers of a package, with their keys read.
-    pub(super) fn signers_of(&self, package: &Package) -> Result<Vec<Trusted>, SignatureError> {
+    pub(super) fn signers_of(
+        &self,
+        package: &Package,
+    ) -> Result<Vec<TrustedSigner>, SignatureError> {
         let load = |rule: &Rule| match &rule.signer {
-            Trusted::Key(path) => read(path, PublicKey::from_pem).map(Trusted::Key),
-            Trusted::Keyless { identity, issuer } => Ok(Trusted::Keyless {
+            TrustedSigner::Key(path) => read(path, PublicKey::from_pem).map(TrustedSigner::Key),
+            TrustedSigner::Keyless { identity, issuer } => Ok(TrustedSigner::Keyless {
                 identity: identity.clone(),
                 issuer: issuer.clone(),
             }),
@@ -129,7 +132,7 @@ impl SignatureSettings {
     }
 }
 
-impl Trusted {
+impl TrustedSigner {
     /// Whether a signer has this key, or has this issuer and an identity that matches the pattern.
     pub fn accepts(&self, signer: &Signer) -> bool {
         match (self, signer) {
@@ -146,7 +149,7 @@ impl Trusted {
     }
 }
 
-impl fmt::Display for Trusted {
+impl fmt::Display for TrustedSigner {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.clone() {
             Self::Key(key) => Signer::Key { key }.fmt(f),

@@ -29,7 +29,7 @@ const SIMPLE_TYPE: &str = "cosign container image signature";
 
 /// Why a signature does not count.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub(super) enum Problem {
+pub(super) enum SignatureProblem {
     #[error("a signature that cannot be read ({0})")]
     Unreadable(String),
     #[error("an attestation, which is not a signature")]
@@ -43,13 +43,13 @@ pub(super) enum Problem {
 }
 
 /// What signatures are verified against.
-pub(super) struct Anchors {
+pub(super) struct TrustAnchors {
     keys: Vec<PublicKey>,
     verifier: Verifier,
     policy: VerificationPolicy,
 }
 
-impl Anchors {
+impl TrustAnchors {
     /// Loads the trusted root in a file or, without one, that of Sigstore's public instance.
     pub fn new(keys: Vec<PublicKey>, trusted_root: Option<&Path>) -> Result<Self, SignatureError> {
         let (verifier, policy) = match trusted_root {
@@ -69,7 +69,11 @@ impl Anchors {
     }
 
     /// Returns who has signed the manifest with this digest.
-    pub fn verify(&self, signature: &Signature, subject: ContentHash) -> Result<Signer, Problem> {
+    pub fn verify(
+        &self,
+        signature: &Signature,
+        subject: ContentHash,
+    ) -> Result<Signer, SignatureProblem> {
         match signature {
             Signature::Bundle(bytes) => self.verify_bundle(bytes, subject),
             Signature::Simple {
@@ -81,7 +85,11 @@ impl Anchors {
 
     /// Verifies a Sigstore bundle, whose statement must be a signature of the manifest `subject`,
     /// and returns the signer.
-    fn verify_bundle(&self, bytes: &[u8], subject: ContentHash) -> Result<Signer, Problem> {
+    fn verify_bundle(
+        &self,
+        bytes: &[u8],
+        subject: ContentHash,
+    ) -> Result<Signer, SignatureProblem> {
         let bundle =
             Bundle::from_json(str::from_utf8(bytes).map_err(unreadable)?).map_err(unreadable)?;
         let SignatureContent::DsseEnvelope(envelope) = &bundle.content else {
@@ -92,18 +100,18 @@ impl Anchors {
         if envelope.payload_type != IN_TOTO
             || text_at(&statement, "/predicateType") != Some(SIGNATURE_PREDICATE)
         {
-            return Err(Problem::Attestation);
+            return Err(SignatureProblem::Attestation);
         }
         if text_at(&statement, "/subject/0/digest/sha256") != Some(&subject.hex()) {
-            return Err(Problem::OtherSubject);
+            return Err(SignatureProblem::OtherSubject);
         }
 
-        match self.key(&envelope.pae(), &envelope.signature.sig) {
+        match self.signer_by_key(&envelope.pae(), &envelope.signature.sig) {
             Some(signer) => Ok(signer),
             None if bundle.signing_certificate().is_some() => {
-                self.keyless(Sha256Hash::from(subject.0).into(), &bundle)
+                self.verify_keyless(Sha256Hash::from(subject.0).into(), &bundle)
             }
-            None => Err(Problem::UnknownKey),
+            None => Err(SignatureProblem::UnknownKey),
         }
     }
 
@@ -114,20 +122,20 @@ impl Anchors {
         payload: &[u8],
         annotations: &BTreeMap<String, String>,
         subject: ContentHash,
-    ) -> Result<Signer, Problem> {
+    ) -> Result<Signer, SignatureProblem> {
         let claims: Value = serde_json::from_slice(payload).map_err(unreadable)?;
         if text_at(&claims, "/critical/type") != Some(SIMPLE_TYPE) {
             return Err(unreadable("it is not one of cosign's"));
         }
         if text_at(&claims, "/critical/image/docker-manifest-digest") != Some(&subject.to_string())
         {
-            return Err(Problem::OtherSubject);
+            return Err(SignatureProblem::OtherSubject);
         }
 
         let signature = annotations
             .get("dev.cosignproject.cosign/signature")
             .ok_or_else(|| unreadable("its annotation is missing"))?;
-        if let Some(signer) = self.key(
+        if let Some(signer) = self.signer_by_key(
             payload,
             &SignatureBytes::new(STANDARD.decode(signature).map_err(unreadable)?),
         ) {
@@ -137,18 +145,18 @@ impl Anchors {
         let certificate = annotations
             .get("dev.sigstore.cosign/certificate")
             .filter(|text| !text.is_empty())
-            .ok_or(Problem::UnknownKey)?;
+            .ok_or(SignatureProblem::UnknownKey)?;
         let entry = annotations
             .get("dev.sigstore.cosign/bundle")
-            .ok_or_else(|| Problem::Unconfirmed("it has no log entry".to_owned()))?;
-        self.keyless(
+            .ok_or_else(|| SignatureProblem::Unconfirmed("it has no log entry".to_owned()))?;
+        self.verify_keyless(
             payload.into(),
             &as_bundle(payload, signature, certificate, entry)?,
         )
     }
 
     /// The configured or pinned key that has signed a message, if any.
-    fn key(&self, message: &[u8], signature: &SignatureBytes) -> Option<Signer> {
+    fn signer_by_key(&self, message: &[u8], signature: &SignatureBytes) -> Option<Signer> {
         self.keys
             .iter()
             .find(|key| key.has_signed(message, signature))
@@ -157,11 +165,15 @@ impl Anchors {
 
     /// Verifies a keyless signature against the trusted root, and returns the identity in its
     /// certificate.
-    fn keyless(&self, artifact: Artifact<'_>, bundle: &Bundle) -> Result<Signer, Problem> {
+    fn verify_keyless(
+        &self,
+        artifact: Artifact<'_>,
+        bundle: &Bundle,
+    ) -> Result<Signer, SignatureProblem> {
         let result = self
             .verifier
             .verify(artifact, bundle, &self.policy)
-            .map_err(|error| Problem::Unconfirmed(printable(&error.to_string())))?;
+            .map_err(|error| SignatureProblem::Unconfirmed(printable(&error.to_string())))?;
         let (identity, issuer) = result
             .identity()
             .zip(result.issuer())
@@ -199,7 +211,7 @@ fn as_bundle(
     signature: &str,
     certificate: &str,
     entry: &str,
-) -> Result<Bundle, Problem> {
+) -> Result<Bundle, SignatureProblem> {
     let certificate = DerCertificate::from_pem(certificate).map_err(unreadable)?;
     let entry: Value = serde_json::from_str(entry).map_err(unreadable)?;
     let number = |pointer| entry.pointer(pointer).map(Value::to_string);
@@ -234,6 +246,6 @@ fn text_at<'v>(value: &'v Value, pointer: &str) -> Option<&'v str> {
     value.pointer(pointer)?.as_str()
 }
 
-fn unreadable(reason: impl ToString) -> Problem {
-    Problem::Unreadable(printable(&reason.to_string()))
+fn unreadable(reason: impl ToString) -> SignatureProblem {
+    SignatureProblem::Unreadable(printable(&reason.to_string()))
 }

@@ -4,7 +4,7 @@ use std::fmt;
 
 use semver::Version;
 
-use super::{ComponentOffer, Origin, Source, SourceError, Versions};
+use super::{ComponentOffer, Origin, Source, SourceError, VersionList};
 use crate::binaries::Platform;
 use crate::{Component, Package, bundled};
 
@@ -19,7 +19,7 @@ impl Bundle<'_> {
 }
 
 impl Source<ComponentOffer> for Bundle<'_> {
-    fn versions(&self) -> Result<Versions, SourceError> {
+    fn versions(&self) -> Result<VersionList, SourceError> {
         Ok(bundled::manifest(self.package)?
             .into_iter()
             .map(|manifest| manifest.version)

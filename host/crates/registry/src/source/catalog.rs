@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use super::directory::ProviderDirectories;
-use super::{BinaryOffer, ComponentOffer, Origin, Place, Search};
-use crate::binaries::config::{Location, implied_mirrors};
-use crate::binaries::names::Names;
+use super::{BinaryOffer, ComponentOffer, Origin, ProviderSearch, SearchPlace};
+use crate::binaries::config::{InstallLocation, implied_mirrors};
+use crate::binaries::names::ProviderNames;
 use crate::binaries::{ProviderAddress, TerraformSetup};
 use crate::oci::{Client, RepositoryName};
 use crate::{Error, Inventory, OciSettings, Package, bundled};
@@ -27,7 +27,7 @@ pub(crate) trait Catalog {
         package: &'s Package,
         origin: Option<&Origin>,
         oci: &'s Client,
-    ) -> Result<Search<'s, ComponentOffer>, Error>;
+    ) -> Result<ProviderSearch<'s, ComponentOffer>, Error>;
 
     /// The sources that the user has configured for a component, whatever the lock file names.
     fn mirrors(&self, _package: &Package) -> Result<Vec<Origin>, Error> {
@@ -38,10 +38,10 @@ pub(crate) trait Catalog {
     fn binaries<'s>(
         &'s self,
         package: &'s Package,
-        names: &'s Names,
+        names: &'s ProviderNames,
         terraform: &'s TerraformSetup,
         oci: &'s Client,
-    ) -> Result<Search<'s, BinaryOffer>, Error>;
+    ) -> Result<ProviderSearch<'s, BinaryOffer>, Error>;
 }
 
 /// The sources that the user's options and configuration files select.
@@ -90,12 +90,12 @@ impl Catalog for ConfiguredCatalog {
         package: &'s Package,
         origin: Option<&Origin>,
         oci: &'s Client,
-    ) -> Result<Search<'s, ComponentOffer>, Error> {
+    ) -> Result<ProviderSearch<'s, ComponentOffer>, Error> {
         let origin = match origin {
             Some(origin) => origin.clone(),
             None => self.default_origin(package)?.unwrap_or(Origin::Bundled),
         };
-        Ok(Search::of(package, origin.open(package, self, oci)))
+        Ok(ProviderSearch::of(package, origin.open(package, self, oci)))
     }
 
     /// The provider directories come first. They are followed by the configured installation
@@ -105,14 +105,14 @@ impl Catalog for ConfiguredCatalog {
     fn binaries<'s>(
         &'s self,
         package: &'s Package,
-        names: &'s Names,
+        names: &'s ProviderNames,
         terraform: &'s TerraformSetup,
         oci: &'s Client,
-    ) -> Result<Search<'s, BinaryOffer>, Error> {
+    ) -> Result<ProviderSearch<'s, BinaryOffer>, Error> {
         let config = &terraform.config;
         let all = names.all().collect::<Vec<_>>();
-        let open = |location: &Location, addresses: &[&'s ProviderAddress]| {
-            Place(
+        let open = |location: &InstallLocation, addresses: &[&'s ProviderAddress]| {
+            SearchPlace(
                 addresses
                     .iter()
                     .map(|address| {
@@ -130,10 +130,10 @@ impl Catalog for ConfiguredCatalog {
         let mirrors = |directories: Vec<PathBuf>| {
             directories
                 .into_iter()
-                .map(|directory| open(&Location::FilesystemMirror(directory), &all))
+                .map(|directory| open(&InstallLocation::FilesystemMirror(directory), &all))
         };
 
-        let mut search = Search {
+        let mut search = ProviderSearch {
             package,
             places: mirrors(self.provider_dirs.clone()).collect(),
             remark: None,
@@ -152,7 +152,7 @@ impl Catalog for ConfiguredCatalog {
                 exclusion.unwrap_or(file).display()
             ));
             for method in methods {
-                let is_direct = method.location == Location::Direct;
+                let is_direct = method.location == InstallLocation::Direct;
                 let serves_own =
                     method.serves(&all, default_host) && !(is_direct && exclusion.is_some());
                 let own = serves_own.then_some(&names.address);
@@ -184,7 +184,7 @@ impl Catalog for ConfiguredCatalog {
         } else if !search.has_provider()? {
             search
                 .places
-                .push(open(&Location::Direct, &[&names.address]));
+                .push(open(&InstallLocation::Direct, &[&names.address]));
         }
         Ok(search)
     }

@@ -7,7 +7,7 @@ use std::{fmt, fs};
 
 use semver::Version;
 
-use super::{ComponentOffer, ConfiguredCatalog, Origin, Source, SourceError, Versions};
+use super::{ComponentOffer, ConfiguredCatalog, Origin, Source, SourceError, VersionList};
 use crate::binaries::Platform;
 use crate::component::MIRRORED;
 use crate::{Component, Error, Package};
@@ -50,7 +50,7 @@ impl<'s> ProviderDirectories<'s> {
 }
 
 impl Source<ComponentOffer> for ProviderDirectories<'_> {
-    fn versions(&self) -> Result<Versions, SourceError> {
+    fn versions(&self) -> Result<VersionList, SourceError> {
         Ok(self.files()?.into_keys().collect())
     }
 

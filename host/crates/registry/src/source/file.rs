@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use semver::Version;
 
-use super::{ComponentOffer, Origin, Source, SourceError, Versions};
+use super::{ComponentOffer, Origin, Source, SourceError, VersionList};
 use crate::binaries::Platform;
 use crate::{Component, Error, Inventory, Package};
 
@@ -43,8 +43,8 @@ impl<'s> ComponentFile<'s> {
 }
 
 impl Source<ComponentOffer> for ComponentFile<'_> {
-    fn versions(&self) -> Result<Versions, SourceError> {
-        Ok(Versions::from_iter([self
+    fn versions(&self) -> Result<VersionList, SourceError> {
+        Ok(VersionList::from_iter([self
             .component()?
             .manifest(self.package, &self.written)?
             .version]))

@@ -28,7 +28,7 @@ pub(crate) use self::catalog::{Catalog, ConfiguredCatalog};
 pub use self::oci::{OciError, OciSettings};
 pub use self::origin::Origin;
 pub(crate) use self::origin::SUPPORTED;
-pub(crate) use self::search::{Place, Search};
+pub(crate) use self::search::{ProviderSearch, SearchPlace};
 use self::terraform::shown;
 use crate::binaries::locked::Hashes;
 use crate::binaries::{BinaryError, Platform, ProviderAddress};
@@ -40,7 +40,7 @@ use crate::{Component, Error, Package};
 pub(crate) trait Source<Offer>: fmt::Display {
     /// Lists the versions for all platforms. The list is empty if the source does not have the
     /// provider.
-    fn versions(&self) -> Result<Versions, SourceError>;
+    fn versions(&self) -> Result<VersionList, SourceError>;
 
     /// Fetches a version, or returns `None` if the source does not have it. A component is the same
     /// on every platform.
@@ -59,13 +59,13 @@ pub(crate) trait Source<Offer>: fmt::Display {
 }
 
 #[derive(Default)]
-pub(crate) struct Versions {
+pub(crate) struct VersionList {
     pub available: BTreeSet<Version>,
     /// What a registry wants the provider's users to know.
     pub warnings: Vec<String>,
 }
 
-impl FromIterator<Version> for Versions {
+impl FromIterator<Version> for VersionList {
     fn from_iter<I: IntoIterator<Item = Version>>(versions: I) -> Self {
         Self {
             available: versions.into_iter().collect(),
@@ -90,7 +90,7 @@ pub(crate) struct ComponentOffer {
 pub(crate) struct BinaryOffer {
     /// The address that the source has it under.
     pub address: ProviderAddress,
-    pub payload: Payload,
+    pub payload: PackageFiles,
     /// The hashes that the source publishes for this version.
     pub hashes: BTreeMap<Platform, Hashes>,
     /// The ID of the key that signed the hashes.
@@ -98,7 +98,7 @@ pub(crate) struct BinaryOffer {
 }
 
 /// Where the files of a binary's package are.
-pub(crate) enum Payload {
+pub(crate) enum PackageFiles {
     Directory(PathBuf),
     Archive(Archive),
 }
@@ -113,7 +113,7 @@ pub(crate) enum Archive {
     },
 }
 
-impl fmt::Display for Payload {
+impl fmt::Display for PackageFiles {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Directory(path) | Self::Archive(Archive::Local(path)) => path.display().fmt(f),
@@ -125,8 +125,8 @@ impl fmt::Display for Payload {
     }
 }
 
-/// Why a source failed. Sources need not know the package's import path: [`Search`] adds it to the
-/// errors that lack it.
+/// Why a source failed. Sources need not know the package's import path: [`ProviderSearch`] adds it
+/// to the errors that lack it.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SourceError {
     #[error(transparent)]
@@ -144,11 +144,11 @@ impl From<crate::oci::Error> for SourceError {
 }
 
 impl SourceError {
-    fn of(self, package: &Package) -> Error {
+    fn for_package(self, package: &Package) -> Error {
         match self {
             Self::Complete(error) => error,
-            Self::WithoutPackage(error) => error.of(package),
-            Self::Oci(error) => error.of(package),
+            Self::WithoutPackage(error) => error.for_package(package),
+            Self::Oci(error) => error.for_package(package),
         }
     }
 }

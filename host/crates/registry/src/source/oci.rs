@@ -8,10 +8,10 @@ use pravo_files::Environment;
 use semver::Version;
 use serde::Deserialize;
 
-use super::{ComponentOffer, Origin, Source, SourceError, Versions};
+use super::{ComponentOffer, Origin, Source, SourceError, VersionList};
 use crate::binaries::Platform;
 use crate::binaries::error::printable;
-use crate::error::listed;
+use crate::error::comma_separated;
 use crate::identifiers::NameError;
 use crate::oci::{
     self, Descriptor, FetchedManifest, Repository, RepositoryName, is_registry_host, tag_of,
@@ -136,7 +136,7 @@ pub enum OciError {
 }
 
 impl OciError {
-    pub(crate) fn of(self, package: &Package) -> Error {
+    pub(crate) fn for_package(self, package: &Package) -> Error {
         Error::Oci {
             package: package.clone(),
             error: Box::new(self),
@@ -169,13 +169,13 @@ impl OciError {
 }
 
 /// The manifest of one version.
-pub(crate) struct Release {
+pub(crate) struct VersionManifest {
     /// The repository and the tag, for messages.
     pub from: String,
     pub fetched: FetchedManifest,
 }
 
-impl Release {
+impl VersionManifest {
     /// Finds the tag of a version, which may begin with `v`.
     pub fn find(
         repository: &Repository<'_>,
@@ -195,7 +195,9 @@ impl Release {
         let found = match &self.fetched.manifest.layers[..] {
             [layer] if layer.media_type == LAYER => return Ok(layer),
             [] => "none".to_owned(),
-            layers => printable(&listed(layers.iter().map(|layer| &layer.media_type))),
+            layers => printable(&comma_separated(
+                layers.iter().map(|layer| &layer.media_type),
+            )),
         };
         Err(OciError::NotComponent {
             from: self.from.clone(),
@@ -211,7 +213,7 @@ pub(super) struct OciComponents<'s> {
 }
 
 impl Source<ComponentOffer> for OciComponents<'_> {
-    fn versions(&self) -> Result<Versions, SourceError> {
+    fn versions(&self) -> Result<VersionList, SourceError> {
         Ok(self
             .repository
             .tags()?
@@ -225,7 +227,7 @@ impl Source<ComponentOffer> for OciComponents<'_> {
         version: &Version,
         _: &Platform,
     ) -> Result<Option<ComponentOffer>, SourceError> {
-        let Some(release) = Release::find(&self.repository, version)? else {
+        let Some(release) = VersionManifest::find(&self.repository, version)? else {
             return Ok(None);
         };
         let layer = release.component()?;

@@ -2,7 +2,7 @@
 
 use pravo_diag::Diagnostic;
 
-use super::oci::{OciError, Release};
+use super::oci::{OciError, VersionManifest};
 use crate::oci::{Repository, RepositoryName, version_of};
 use crate::{ContentHash, Inventory, UserSettings};
 
@@ -67,7 +67,7 @@ fn find(
     repository: &Repository<'_>,
     selector: &Selector<'_>,
     address: &str,
-) -> Result<Option<Release>, OciError> {
+) -> Result<Option<VersionManifest>, OciError> {
     let fetched = match selector {
         Selector::Tag(tag) => repository.manifest(tag)?,
         Selector::Digest(digest) => repository.manifest_by_digest(*digest)?,
@@ -84,7 +84,7 @@ fn find(
                 .flatten()
         }
     };
-    Ok(fetched.map(|fetched| Release {
+    Ok(fetched.map(|fetched| VersionManifest {
         from: address.to_owned(),
         fetched,
     }))

@@ -4,15 +4,15 @@ use std::fmt;
 
 use semver::Version;
 
-use super::{Source, Versions};
+use super::{Source, VersionList};
 use crate::binaries::Platform;
-use crate::error::listed;
+use crate::error::comma_separated;
 use crate::{Error, Package};
 
 /// The places that may have one provider, in the order in which they are asked.
-pub(crate) struct Search<'s, Offer> {
+pub(crate) struct ProviderSearch<'s, Offer> {
     pub package: &'s Package,
-    pub places: Vec<Place<'s, Offer>>,
+    pub places: Vec<SearchPlace<'s, Offer>>,
     /// Why no registry is among the places.
     pub remark: Option<String>,
 }
@@ -21,14 +21,14 @@ pub(crate) struct Search<'s, Offer> {
 ///
 /// Some mirrors refuse requests for a host that they do not have, so an error from one source
 /// counts only if the others have nothing.
-pub(crate) struct Place<'s, Offer>(pub Vec<Box<dyn Source<Offer> + 's>>);
+pub(crate) struct SearchPlace<'s, Offer>(pub Vec<Box<dyn Source<Offer> + 's>>);
 
-impl<'s, Offer> Search<'s, Offer> {
+impl<'s, Offer> ProviderSearch<'s, Offer> {
     /// A search of one source.
     pub fn of(package: &'s Package, source: Box<dyn Source<Offer> + 's>) -> Self {
         Self {
             package,
-            places: vec![Place(vec![source])],
+            places: vec![SearchPlace(vec![source])],
             remark: None,
         }
     }
@@ -36,7 +36,7 @@ impl<'s, Offer> Search<'s, Offer> {
     /// Whether the only source is a single artifact. See [`Source::is_single`].
     pub fn is_single(&self) -> bool {
         match &self.places[..] {
-            [Place(sources)] => sources.iter().all(|source| source.is_single()),
+            [SearchPlace(sources)] => sources.iter().all(|source| source.is_single()),
             _ => false,
         }
     }
@@ -45,7 +45,7 @@ impl<'s, Offer> Search<'s, Offer> {
     pub fn is_oci(&self) -> bool {
         self.places
             .iter()
-            .flat_map(|Place(sources)| sources)
+            .flat_map(|SearchPlace(sources)| sources)
             .any(|source| source.is_oci())
     }
 
@@ -61,8 +61,8 @@ impl<'s, Offer> Search<'s, Offer> {
 
     /// The versions in all places. A place is asked under a further name only if it has no version
     /// yet that `is_enough` accepts.
-    pub fn versions(&self, is_enough: impl Fn(&Version) -> bool) -> Result<Versions, Error> {
-        let mut all = Versions::default();
+    pub fn versions(&self, is_enough: impl Fn(&Version) -> bool) -> Result<VersionList, Error> {
+        let mut all = VersionList::default();
         for place in &self.places {
             let versions = place.versions(self.package, &is_enough)?;
             all.available.extend(versions.available);
@@ -91,12 +91,12 @@ impl<'s, Offer> Search<'s, Offer> {
 }
 
 /// Names the places, and says why there are no others.
-impl<Offer> fmt::Display for Search<'_, Offer> {
+impl<Offer> fmt::Display for ProviderSearch<'_, Offer> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&if self.places.is_empty() {
             "any provider directory".to_owned()
         } else {
-            listed(&self.places)
+            comma_separated(&self.places)
         })?;
         self.remark
             .iter()
@@ -104,15 +104,15 @@ impl<Offer> fmt::Display for Search<'_, Offer> {
     }
 }
 
-impl<Offer> Place<'_, Offer> {
+impl<Offer> SearchPlace<'_, Offer> {
     /// Collects the versions of this place's sources, and stops once `is_enough` accepts one. The
     /// first error is returned only if no version was found.
     fn versions(
         &self,
         package: &Package,
         is_enough: impl Fn(&Version) -> bool,
-    ) -> Result<Versions, Error> {
-        let mut all = Versions::default();
+    ) -> Result<VersionList, Error> {
+        let mut all = VersionList::default();
         let mut failure = None;
         for source in &self.0 {
             match source.versions() {
@@ -127,7 +127,7 @@ impl<Offer> Place<'_, Offer> {
             }
         }
         match failure {
-            Some(error) if all.available.is_empty() => Err(error.of(package)),
+            Some(error) if all.available.is_empty() => Err(error.for_package(package)),
             _ => Ok(all),
         }
     }
@@ -149,13 +149,13 @@ impl<Offer> Place<'_, Offer> {
             }
         }
         match failure {
-            Some(error) => Err(error.of(package)),
+            Some(error) => Err(error.for_package(package)),
             None => Ok(None),
         }
     }
 }
 
-impl<Offer> fmt::Display for Place<'_, Offer> {
+impl<Offer> fmt::Display for SearchPlace<'_, Offer> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.first().map_or(Ok(()), |source| source.fmt(f))
     }

@@ -16,7 +16,7 @@ use crate::binaries::address::normal_host;
 use crate::binaries::config::{CliConfig, name_for_messages, with_final_slash};
 use crate::binaries::error::printable;
 use crate::binaries::names::public_host;
-use crate::source::terraform::{Http, Login, Pointer, join, shown};
+use crate::source::terraform::{Login, ModulePointer, TerraformHttp, join, shown};
 
 const SERVICE: &str = "modules.v1";
 
@@ -25,7 +25,7 @@ const SERVICE: &str = "modules.v1";
 pub struct ModuleClient {
     environment: Environment,
     config: CliConfig,
-    http: Http,
+    http: TerraformHttp,
     /// The registry for addresses without a host.
     default_host: String,
     /// The URLs of `modules.v1` that have been discovered, by host.
@@ -98,7 +98,7 @@ impl ModuleClient {
         Ok(Self {
             environment: environment.clone(),
             config,
-            http: Http::new(environment),
+            http: TerraformHttp::new(environment),
             default_host,
             services: BTreeMap::new(),
         })
@@ -149,7 +149,7 @@ impl ModuleClient {
             .http
             .pointer(&url, Some(self.login(address)))
             .map_err(|error| self.explain(&error))?;
-        let Pointer { document, header } =
+        let ModulePointer { document, header } =
             pointer.ok_or_else(|| self.unknown(address, &format!("version {version} of it")))?;
 
         let download = document
@@ -194,7 +194,7 @@ impl ModuleClient {
             .http
             .pointer(&url, None)
             .map_err(|error| self.explain(&error))?;
-        let Pointer { document, header } = pointer.ok_or_else(|| {
+        let ModulePointer { document, header } = pointer.ok_or_else(|| {
             Diagnostic::error("module.unknown", format!("there is no {}", shown(&url)))
         })?;
         let location = header

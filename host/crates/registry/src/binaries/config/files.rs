@@ -8,7 +8,7 @@ use crate::binaries::environment::{absolute_path, base_directory, in_home};
 
 /// The variable that names the only configuration file to read, and the path in that variable.
 /// `None` if no such variable is set.
-pub(super) fn named(environment: &Environment) -> Option<(&'static str, PathBuf)> {
+pub(super) fn named_by_variable(environment: &Environment) -> Option<(&'static str, PathBuf)> {
     ["TF_CLI_CONFIG_FILE", "TERRAFORM_CONFIG"]
         .into_iter()
         .find_map(|variable| Some((variable, environment.path(variable)?.to_owned())))
@@ -16,7 +16,7 @@ pub(super) fn named(environment: &Environment) -> Option<(&'static str, PathBuf)
 
 /// The files that OpenTofu reads: a main one, and those of the directory where `login` keeps its
 /// tokens.
-pub(super) fn default(environment: &Environment) -> Vec<PathBuf> {
+pub(super) fn default_files(environment: &Environment) -> Vec<PathBuf> {
     let xdg = opentofu_directory(environment, "XDG_CONFIG_HOME");
     let entries = existing_in_home(environment, ".terraform.d")
         .or(xdg)
@@ -32,23 +32,23 @@ pub(super) fn default(environment: &Environment) -> Vec<PathBuf> {
             .ends_with(".tfrc")
     });
     more.sort();
-    main(environment).into_iter().chain(more).collect()
+    main_file(environment).into_iter().chain(more).collect()
 }
 
 /// The paths of all configuration files that pravo tries to read. They need not exist.
 pub(crate) fn all(environment: &Environment) -> Vec<PathBuf> {
-    match named(environment) {
+    match named_by_variable(environment) {
         Some((_, path)) => vec![environment.working_directory().join(path)],
-        None => default(environment)
+        None => default_files(environment)
             .into_iter()
-            .chain(overruled(environment))
+            .chain(overruled_file(environment))
             .collect(),
     }
 }
 
 /// The main configuration file: `~/.tofurc` or `~/.terraformrc` if one exists, and otherwise
 /// `tofurc` in OpenTofu's XDG directory.
-fn main(environment: &Environment) -> Option<PathBuf> {
+fn main_file(environment: &Environment) -> Option<PathBuf> {
     let in_xdg = || Some(opentofu_directory(environment, "XDG_CONFIG_HOME")?.join("tofurc"));
     existing_in_home(environment, ".tofurc")
         .or_else(|| existing_in_home(environment, ".terraformrc"))
@@ -57,17 +57,19 @@ fn main(environment: &Environment) -> Option<PathBuf> {
 
 /// Names the configuration file in which a new setting would take effect, for a help text.
 pub fn name_for_messages(environment: &Environment) -> String {
-    match named(environment) {
+    match named_by_variable(environment) {
         Some((variable, path)) => format!("{}, which {variable} names", path.display()),
-        None => main(environment).filter(|path| path.exists()).map_or_else(
-            || "~/.terraformrc".to_owned(),
-            |path| path.display().to_string(),
-        ),
+        None => main_file(environment)
+            .filter(|path| path.exists())
+            .map_or_else(
+                || "~/.terraformrc".to_owned(),
+                |path| path.display().to_string(),
+            ),
     }
 }
 
 /// Terraform's main file, if OpenTofu's takes precedence over it.
-pub(super) fn overruled(environment: &Environment) -> Option<PathBuf> {
+pub(super) fn overruled_file(environment: &Environment) -> Option<PathBuf> {
     existing_in_home(environment, ".tofurc").and(existing_in_home(environment, ".terraformrc"))
 }
 

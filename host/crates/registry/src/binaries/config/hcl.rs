@@ -10,14 +10,14 @@ const MAX_DEPTH: usize = 32;
 
 /// A mistake in a configuration file, and the byte offset at which it is.
 #[derive(Debug)]
-pub(super) struct Invalid {
+pub(super) struct ConfigError {
     pub offset: usize,
     pub reason: String,
 }
 
 /// A key with its value. The elements of a list have the key of the list.
 #[derive(Debug)]
-pub(super) struct Item {
+pub(super) struct HclItem {
     pub key: String,
     offset: usize,
     end: usize,
@@ -29,32 +29,32 @@ enum Value {
     Text(String),
     /// A number or a boolean.
     Word,
-    List(Vec<Item>),
-    Object(Vec<Item>),
+    List(Vec<HclItem>),
+    Object(Vec<HclItem>),
 }
 
-impl Item {
+impl HclItem {
     /// The bytes from the item's key to the end of its value.
     pub fn range(&self) -> Range<usize> {
         self.offset..self.end
     }
 
     /// An error that points at this item's key.
-    pub fn invalid(&self, reason: impl ToString) -> Invalid {
-        Invalid {
+    pub fn invalid(&self, reason: impl ToString) -> ConfigError {
+        ConfigError {
             offset: self.offset,
             reason: reason.to_string(),
         }
     }
 
-    pub fn text(&self) -> Result<&str, Invalid> {
+    pub fn text(&self) -> Result<&str, ConfigError> {
         match &self.value {
             Value::Text(text) => Ok(text),
             _ => Err(self.invalid(format!("{} must be a quoted string", self.key))),
         }
     }
 
-    pub fn elements(&self) -> Result<&[Item], Invalid> {
+    pub fn elements(&self) -> Result<&[HclItem], ConfigError> {
         match &self.value {
             Value::List(elements) => Ok(elements),
             _ => Err(self.invalid(format!("{} must be a list", self.key))),
@@ -62,11 +62,11 @@ impl Item {
     }
 
     /// The blocks under this key: JSON writes several as a list.
-    pub fn blocks(&self) -> &[Item] {
+    pub fn blocks(&self) -> &[HclItem] {
         self.elements().unwrap_or(std::slice::from_ref(self))
     }
 
-    pub fn members(&self) -> Result<&[Item], Invalid> {
+    pub fn members(&self) -> Result<&[HclItem], ConfigError> {
         match &self.value {
             Value::Object(members) => Ok(members),
             _ => Err(self.invalid(format!("{} must be a block", self.key))),
@@ -74,19 +74,19 @@ impl Item {
     }
 
     /// The member of this block with a key. If the key is repeated, the last member counts.
-    pub fn get(&self, key: &str) -> Result<Option<&Item>, Invalid> {
+    pub fn get(&self, key: &str) -> Result<Option<&HclItem>, ConfigError> {
         Ok(self.members()?.iter().rfind(|member| member.key == key))
     }
 
-    /// Like [`Item::get`], but a missing member is an error.
-    pub fn require(&self, key: &str) -> Result<&Item, Invalid> {
+    /// Like [`HclItem::get`], but a missing member is an error.
+    pub fn require(&self, key: &str) -> Result<&HclItem, ConfigError> {
         self.get(key)?
             .ok_or_else(|| self.invalid(format!("{} needs the argument {key}", self.key)))
     }
 }
 
 /// Parses a whole file, in HCL or in JSON, into its top-level items.
-pub(super) fn parse(text: &str) -> Result<Vec<Item>, Invalid> {
+pub(super) fn parse(text: &str) -> Result<Vec<HclItem>, ConfigError> {
     let mut parser = Parser {
         rest: text,
         length: text.len(),
@@ -112,8 +112,8 @@ impl Parser<'_> {
         self.length - self.rest.len()
     }
 
-    fn expected(&self, what: &str) -> Invalid {
-        Invalid {
+    fn expected(&self, what: &str) -> ConfigError {
+        ConfigError {
             offset: self.offset(),
             reason: format!("expected {what}"),
         }
@@ -149,7 +149,7 @@ impl Parser<'_> {
     }
 
     /// Consumes the closing bracket `sign`, or fails if something else comes next.
-    fn close(&mut self, sign: char) -> Result<(), Invalid> {
+    fn close(&mut self, sign: char) -> Result<(), ConfigError> {
         if self.eat(sign) {
             Ok(())
         } else {
@@ -158,7 +158,7 @@ impl Parser<'_> {
     }
 
     /// Parses members up to a closing brace, which is not consumed, or to the end of the file.
-    fn members(&mut self, depth: usize) -> Result<Vec<Item>, Invalid> {
+    fn members(&mut self, depth: usize) -> Result<Vec<HclItem>, ConfigError> {
         let mut members = Vec::new();
         while self.peek().is_some_and(|next| next != '}') {
             members.push(self.member(depth)?);
@@ -168,7 +168,7 @@ impl Parser<'_> {
     }
 
     /// Parses `key = value`, or `key label… { … }`.
-    fn member(&mut self, depth: usize) -> Result<Item, Invalid> {
+    fn member(&mut self, depth: usize) -> Result<HclItem, ConfigError> {
         let offset = self.offset();
         let key = self.name("a name")?;
         let mut labels = Vec::new();
@@ -182,14 +182,14 @@ impl Parser<'_> {
 
         // Each label wraps the value in one more object: `a "b" { … }` is `a = { b = { … } }`.
         let value = labels.into_iter().rfold(value, |value, (offset, key)| {
-            Value::Object(vec![Item {
+            Value::Object(vec![HclItem {
                 key,
                 offset,
                 end,
                 value,
             }])
         });
-        Ok(Item {
+        Ok(HclItem {
             key,
             offset,
             end,
@@ -199,7 +199,7 @@ impl Parser<'_> {
 
     /// Parses an object, a list, a string or a bare word. The elements of a list get `key` as their
     /// key.
-    fn value(&mut self, key: &str, depth: usize) -> Result<Value, Invalid> {
+    fn value(&mut self, key: &str, depth: usize) -> Result<Value, ConfigError> {
         if depth > MAX_DEPTH {
             Err(self.expected(&format!("at most {MAX_DEPTH} levels of nesting")))
         } else if self.eat('{') {
@@ -208,7 +208,7 @@ impl Parser<'_> {
         } else if self.eat('[') {
             let mut elements = Vec::new();
             while self.peek() != Some(']') {
-                elements.push(Item {
+                elements.push(HclItem {
                     key: key.chars().take(64).collect(),
                     offset: self.offset(),
                     value: self.value(key, depth + 1)?,
@@ -227,7 +227,7 @@ impl Parser<'_> {
     }
 
     /// Parses a quoted string or a bare word. `what` says in the error what was expected.
-    fn name(&mut self, what: &str) -> Result<String, Invalid> {
+    fn name(&mut self, what: &str) -> Result<String, ConfigError> {
         if self.peek() == Some('"') {
             return self.string();
         }
@@ -244,7 +244,7 @@ impl Parser<'_> {
     }
 
     /// Parses a quoted string, with JSON's escape sequences.
-    fn string(&mut self) -> Result<String, Invalid> {
+    fn string(&mut self) -> Result<String, ConfigError> {
         let mut strings = serde_json::Deserializer::from_str(self.rest).into_iter::<String>();
         let text = strings
             .next()

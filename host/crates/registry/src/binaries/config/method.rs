@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use url::Url;
 
-use super::hcl::{Invalid, Item};
+use super::hcl::{ConfigError, HclItem};
 use crate::binaries::ProviderAddress;
 use crate::binaries::address::normal_host;
 use crate::identifiers::is_label;
@@ -12,7 +12,7 @@ use crate::oci::RepositoryName;
 
 /// Where packages come from.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Location {
+pub enum InstallLocation {
     FilesystemMirror(PathBuf),
     /// The URL ends with a slash.
     NetworkMirror(Url),
@@ -22,33 +22,36 @@ pub enum Location {
 }
 
 /// A location with the providers that it serves.
-pub struct Method {
-    pub location: Location,
-    include: Vec<Pattern>,
-    exclude: Vec<Pattern>,
+pub struct InstallationMethod {
+    pub location: InstallLocation,
+    include: Vec<ProviderPattern>,
+    exclude: Vec<ProviderPattern>,
 }
 
-impl Method {
+impl InstallationMethod {
     /// Reads one block of `provider_installation`, such as `network_mirror { … }`. `path` resolves
     /// the directory of a filesystem mirror.
-    pub(super) fn read(block: &Item, path: impl Fn(&str) -> PathBuf) -> Result<Self, Invalid> {
+    pub(super) fn read(
+        block: &HclItem,
+        path: impl Fn(&str) -> PathBuf,
+    ) -> Result<Self, ConfigError> {
         // `argument` is the member that gives the location, which the loop below skips.
         let (location, argument) = match block.key.as_str() {
             "filesystem_mirror" => (
-                Location::FilesystemMirror(path(block.require("path")?.text()?)),
+                InstallLocation::FilesystemMirror(path(block.require("path")?.text()?)),
                 Some("path"),
             ),
             "network_mirror" => (
-                Location::NetworkMirror(base_url(block.require("url")?)?),
+                InstallLocation::NetworkMirror(base_url(block.require("url")?)?),
                 Some("url"),
             ),
             "oci_mirror" => (
-                Location::OciMirror(RepositoryTemplate::read(
+                InstallLocation::OciMirror(RepositoryTemplate::read(
                     block.require("repository_template")?,
                 )?),
                 Some("repository_template"),
             ),
-            "direct" => (Location::Direct, None),
+            "direct" => (InstallLocation::Direct, None),
             other => {
                 return Err(block.invalid(format!(
                     "{other} is not one of filesystem_mirror, network_mirror, oci_mirror, direct \
@@ -71,7 +74,7 @@ impl Method {
                 member
                     .elements()?
                     .iter()
-                    .map(Pattern::read)
+                    .map(ProviderPattern::read)
                     .collect::<Result<_, _>>()
             };
             match member.key.as_str() {
@@ -85,7 +88,7 @@ impl Method {
             }
         }
 
-        if let Location::OciMirror(template) = &method.location
+        if let InstallLocation::OciMirror(template) = &method.location
             && let Some(variable) = template.missing_variable(&method.include)
         {
             return Err(block.invalid(format!(
@@ -110,7 +113,11 @@ impl Method {
 }
 
 /// Whether any of the patterns matches any of the addresses.
-fn any_matches(patterns: &[Pattern], addresses: &[&ProviderAddress], default_host: &str) -> bool {
+fn any_matches(
+    patterns: &[ProviderPattern],
+    addresses: &[&ProviderAddress],
+    default_host: &str,
+) -> bool {
     patterns.iter().any(|pattern| {
         addresses
             .iter()
@@ -126,7 +133,7 @@ impl RepositoryTemplate {
     const VARIABLES: [&str; 3] = ["${hostname}", "${namespace}", "${type}"];
 
     /// Reads a template, and checks that it yields a valid repository name for an example address.
-    fn read(item: &Item) -> Result<Self, Invalid> {
+    fn read(item: &HclItem) -> Result<Self, ConfigError> {
         let template = Self(item.text()?.to_owned());
         let example = template.fill(["example.com", "namespace", "type"]);
         if example.contains('$') {
@@ -158,13 +165,13 @@ impl RepositoryTemplate {
 
     /// A variable that the template lacks, although `include` allows any value for that part of the
     /// address. Different providers would then be installed from one repository.
-    fn missing_variable(&self, include: &[Pattern]) -> Option<&'static str> {
-        let parts: [fn(&Pattern) -> &str; 3] = [
+    fn missing_variable(&self, include: &[ProviderPattern]) -> Option<&'static str> {
+        let parts: [fn(&ProviderPattern) -> &str; 3] = [
             |one| one.host.as_deref().unwrap_or_default(),
             |one| &one.namespace,
             |one| &one.name,
         ];
-        let is_fixed = |part: fn(&Pattern) -> &str| {
+        let is_fixed = |part: fn(&ProviderPattern) -> &str| {
             !include.is_empty() && include.iter().all(|pattern| part(pattern) != "*")
         };
         Self::VARIABLES
@@ -176,7 +183,7 @@ impl RepositoryTemplate {
 }
 
 /// Reads the `url` of a network mirror, which must use HTTPS.
-fn base_url(item: &Item) -> Result<Url, Invalid> {
+fn base_url(item: &HclItem) -> Result<Url, ConfigError> {
     let url = Url::parse(item.text()?)
         .ok()
         .filter(|url| url.scheme() == "https");
@@ -191,14 +198,14 @@ pub fn with_final_slash(mut url: Url) -> Url {
 }
 
 /// `[HOST/]NAMESPACE/TYPE`, where each part may be `*`.
-struct Pattern {
+struct ProviderPattern {
     host: Option<String>,
     namespace: String,
     name: String,
 }
 
-impl Pattern {
-    fn read(item: &Item) -> Result<Self, Invalid> {
+impl ProviderPattern {
+    fn read(item: &HclItem) -> Result<Self, ConfigError> {
         let text = item.text()?;
         Self::parse(&text.to_lowercase()).ok_or_else(|| {
             item.invalid(format!(

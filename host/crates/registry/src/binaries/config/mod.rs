@@ -15,10 +15,10 @@ use std::path::{Path, PathBuf};
 use pravo_files::Environment;
 
 pub(crate) use self::files::{all as configuration_files, implied_mirrors, name_for_messages};
-use self::hcl::{Invalid, Item};
-use self::method::Method;
-pub(crate) use self::method::{Location, RepositoryTemplate, with_final_slash};
-pub(crate) use self::terraform_lock::{Selection, TERRAFORM_LOCK, TerraformLock};
+use self::hcl::{ConfigError, HclItem};
+use self::method::InstallationMethod;
+pub(crate) use self::method::{InstallLocation, RepositoryTemplate, with_final_slash};
+pub(crate) use self::terraform_lock::{TERRAFORM_LOCK, TerraformLock, VersionSelection};
 use super::ProviderAddress;
 use super::address::normal_host;
 use super::environment::{in_home, resolved_path};
@@ -32,9 +32,9 @@ const MAX_BYTES: u64 = 4 << 20;
 #[derive(Default)]
 pub(crate) struct CliConfig {
     /// The methods of `provider_installation`, and the file that has the block.
-    pub installation: Option<(PathBuf, Vec<Method>)>,
+    pub installation: Option<(PathBuf, Vec<InstallationMethod>)>,
     /// The same for `~/.terraformrc`, if the block in `~/.tofurc` overrules it.
-    overruled: Option<(PathBuf, Vec<Method>)>,
+    overruled: Option<(PathBuf, Vec<InstallationMethod>)>,
     /// A variable that names a file that does not exist, and that file.
     pub missing: Option<(&'static str, PathBuf)>,
     overrides: BTreeMap<ProviderAddress, PathBuf>,
@@ -55,17 +55,17 @@ impl CliConfig {
     /// Reads the configuration files, and then the environment variables, which take precedence.
     pub fn read(environment: &Environment) -> Result<Self, Error> {
         let mut config = Self::default();
-        if let Some((variable, path)) = files::named(environment) {
+        if let Some((variable, path)) = files::named_by_variable(environment) {
             let exists =
                 config.read_file(&environment.working_directory().join(&path), environment)?;
             if !exists {
                 config.missing = Some((variable, path));
             }
         } else {
-            for path in files::default(environment) {
+            for path in files::default_files(environment) {
                 config.read_file(&path, environment)?;
             }
-            if let Some(path) = files::overruled(environment) {
+            if let Some(path) = files::overruled_file(environment) {
                 let mut other = Self::default();
                 other.read_file(&path, environment)?;
                 config.fill_from(other);
@@ -109,7 +109,8 @@ impl CliConfig {
         methods
             .iter()
             .any(|method| {
-                method.location == Location::Direct && method.excludes(addresses, default_host)
+                method.location == InstallLocation::Direct
+                    && method.excludes(addresses, default_host)
             })
             .then_some(file)
     }
@@ -136,7 +137,7 @@ impl CliConfig {
         };
         self.add_file(&text, path, environment)
             .map(|()| true)
-            .map_err(|Invalid { offset, reason }| {
+            .map_err(|ConfigError { offset, reason }| {
                 let (line, column) = position(&text, offset);
                 Error::Configuration {
                     path: path.to_owned(),
@@ -154,18 +155,18 @@ impl CliConfig {
         text: &str,
         file: &Path,
         environment: &Environment,
-    ) -> Result<(), Invalid> {
-        let host = |item: &Item| {
+    ) -> Result<(), ConfigError> {
+        let host = |item: &HclItem| {
             normal_host(&item.key)
                 .ok_or_else(|| item.invalid(format!("{:?} is not a host name", item.key)))
         };
 
-        for item in hcl::parse(text)?.iter().flat_map(Item::blocks) {
+        for item in hcl::parse(text)?.iter().flat_map(HclItem::blocks) {
             match item.key.as_str() {
                 "plugin_cache_dir" => {
                     self.plugin_cache = Some(item.text()?)
                         .filter(|text| !text.is_empty())
-                        .map(|text| expand(text, environment))
+                        .map(|text| expand_path(text, environment))
                 }
                 "provider_installation" => self.add_installation(item, file, environment)?,
                 "credentials" => {
@@ -184,7 +185,7 @@ impl CliConfig {
                             self.services.insert(host(block)?, url.text()?.to_owned());
                         }
 
-                        let modules = services.get("modules.v1")?.map(Item::text).transpose()?;
+                        let modules = services.get("modules.v1")?.map(HclItem::text).transpose()?;
                         if let Some(host) = normal_host(&block.key) {
                             self.module_services
                                 .insert(host, modules.map(str::to_owned));
@@ -201,10 +202,10 @@ impl CliConfig {
     /// block is allowed in all files.
     fn add_installation(
         &mut self,
-        item: &Item,
+        item: &HclItem,
         file: &Path,
         environment: &Environment,
-    ) -> Result<(), Invalid> {
+    ) -> Result<(), ConfigError> {
         if let Some((first, _)) = &self.installation {
             return Err(item.invalid(format!(
                 "there is already a provider_installation block in {}",
@@ -212,16 +213,18 @@ impl CliConfig {
             )));
         }
         let mut methods = Vec::new();
-        for block in item.members()?.iter().flat_map(Item::blocks) {
+        for block in item.members()?.iter().flat_map(HclItem::blocks) {
             if block.key == "dev_overrides" {
                 for entry in block.members()? {
                     self.overrides.insert(
                         entry.key.parse().map_err(|error| entry.invalid(error))?,
-                        expand(entry.text()?, environment),
+                        expand_path(entry.text()?, environment),
                     );
                 }
             } else {
-                methods.push(Method::read(block, |text| expand(text, environment))?);
+                methods.push(InstallationMethod::read(block, |text| {
+                    expand_path(text, environment)
+                })?);
             }
         }
         self.installation = Some((file.to_owned(), methods));
@@ -238,7 +241,7 @@ fn add_missing<T>(own: &mut BTreeMap<String, T>, fallback: BTreeMap<String, T>) 
 
 /// Expands `~/`, `$NAME` and `${NAME}`, and makes the path absolute. Variables that are not set
 /// stay as written.
-fn expand(text: &str, environment: &Environment) -> PathBuf {
+fn expand_path(text: &str, environment: &Environment) -> PathBuf {
     let mut pieces = text.split('$');
     let mut path = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {

@@ -7,7 +7,7 @@ use std::path::Path;
 use semver::Version;
 
 use super::MAX_BYTES;
-use super::hcl::{self, Invalid, Item};
+use super::hcl::{self, ConfigError, HclItem};
 use crate::Constraint;
 use crate::binaries::ProviderAddress;
 use crate::binaries::locked::Hashes;
@@ -17,9 +17,9 @@ pub const TERRAFORM_LOCK: &str = pravo_protected::names::TERRAFORM_LOCK;
 
 /// The provider entries of `.terraform.lock.hcl`.
 #[derive(Default)]
-pub struct TerraformLock(Vec<Entry>);
+pub struct TerraformLock(Vec<TerraformLockEntry>);
 
-struct Entry {
+struct TerraformLockEntry {
     address: ProviderAddress,
     version: Version,
     /// `None` if it lists none. Hashes that are malformed or of an unknown scheme match no package,
@@ -32,14 +32,14 @@ struct Entry {
 
 /// The version, with its hashes, that is to replace the one in a provider's entry.
 #[derive(Clone, Debug)]
-pub struct Selection {
+pub struct VersionSelection {
     pub address: ProviderAddress,
     pub version: Version,
     /// If there are none, Terraform's next `init` adds them.
     pub hashes: Hashes,
 }
 
-impl Selection {
+impl VersionSelection {
     /// The text of the provider's block in Terraform's layout, without the word `provider`. The
     /// entry's `constraints` are only a reminder, and are dropped if they do not allow the new
     /// version.
@@ -81,13 +81,13 @@ impl TerraformLock {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Self::default()),
             read => read.map_err(|error| pravo_diag::reason(&error))?,
         };
-        Self::parse(&text).map_err(|Invalid { offset, reason }| {
+        Self::parse(&text).map_err(|ConfigError { offset, reason }| {
             format!("{reason} on line {}", position(&text, offset).0)
         })
     }
 
     /// Parses the `provider` blocks of a lock file.
-    fn parse(text: &str) -> Result<Self, Invalid> {
+    fn parse(text: &str) -> Result<Self, ConfigError> {
         let mut entries = Vec::new();
         for item in hcl::parse(text)?
             .iter()
@@ -104,7 +104,7 @@ impl TerraformLock {
 
                 let listed = block
                     .get("hashes")?
-                    .map(Item::elements)
+                    .map(HclItem::elements)
                     .transpose()?
                     .filter(|listed| !listed.is_empty());
                 let hashes = listed.map(|listed| {
@@ -114,7 +114,7 @@ impl TerraformLock {
                         .collect()
                 });
 
-                entries.push(Entry {
+                entries.push(TerraformLockEntry {
                     address,
                     version,
                     hashes,
@@ -130,7 +130,7 @@ impl TerraformLock {
     }
 
     /// The text of a lock file with some entries replaced, and everything else as it was.
-    pub fn rewrite(text: &str, selections: &[&Selection]) -> Result<String, String> {
+    pub fn rewrite(text: &str, selections: &[&VersionSelection]) -> Result<String, String> {
         let Self(entries) = Self::parse(text).map_err(|invalid| invalid.reason)?;
         let line_end = if text.contains("\r\n") { "\r\n" } else { "\n" };
         let mut text = text.to_owned();

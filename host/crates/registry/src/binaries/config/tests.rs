@@ -67,7 +67,7 @@ fn every_spelling_of_a_configuration_means_the_same() {
         let (_, methods) = config.installation.unwrap();
         assert_eq!(
             methods.get(1).unwrap().location,
-            Location::NetworkMirror("https://mirror.example/base/".parse().unwrap())
+            InstallLocation::NetworkMirror("https://mirror.example/base/".parse().unwrap())
         );
         let serves = |address: &str| {
             methods

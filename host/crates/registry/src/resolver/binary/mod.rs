@@ -13,26 +13,26 @@ use pravo_model::capability::Grants;
 use semver::Version;
 
 use self::verify::VerifiedPackage;
-use super::version::Preference;
-use super::{Context, Installer, VerifiedComponent};
+use super::version::VersionPreference;
+use super::{Installer, ResolveContext, VerifiedComponent};
 use crate::binaries::config::{TERRAFORM_LOCK, TerraformLock};
 use crate::binaries::installed::{Contents, Receipt};
-use crate::binaries::names::Names;
-use crate::binaries::store::{Release, Unpacked};
+use crate::binaries::names::ProviderNames;
+use crate::binaries::store::{PlatformRelease, UnpackedPackage};
 use crate::binaries::{
     Binary, LockedBinary, PackageHash, Platform, ProviderAddress, TerraformSetup,
 };
-use crate::requirement::Wanted;
-use crate::source::{Archive, BinaryOffer, Payload, Search};
+use crate::requirement::ParsedRequirement;
+use crate::source::{Archive, BinaryOffer, PackageFiles, ProviderSearch};
 use crate::{Artifact, Entry, Error};
 
 /// Finds, verifies and unpacks one of Terraform's providers.
 pub(crate) struct BinaryInstaller<'i> {
-    context: &'i Context,
-    wanted: &'i Wanted,
+    context: &'i ResolveContext,
+    wanted: &'i ParsedRequirement,
     terraform: &'i TerraformSetup,
     progress: &'i dyn Fn(&str),
-    names: Names,
+    names: ProviderNames,
     /// The entry in the lock file or in a development override's receipt, unless the address has
     /// changed since.
     previous: Option<LockedBinary>,
@@ -43,13 +43,13 @@ pub(crate) struct BinaryInstaller<'i> {
 impl<'i> BinaryInstaller<'i> {
     /// Determines the provider's address, and finds its previous entry for that address.
     pub fn new(
-        context: &'i Context,
-        wanted: &'i Wanted,
+        context: &'i ResolveContext,
+        wanted: &'i ParsedRequirement,
         terraform: &'i TerraformSetup,
         progress: &'i dyn Fn(&str),
     ) -> Result<Self, Error> {
         let locked = context.lock.binary(&wanted.package);
-        let names = Names::of(wanted, locked, &terraform.default_host)?;
+        let names = ProviderNames::of(wanted, locked, &terraform.default_host)?;
         let is_overridden = terraform.config.override_of(&names.address).is_some();
         let receipt = if is_overridden {
             Receipt::read(&context.inventory.root, &wanted.package)
@@ -118,25 +118,25 @@ impl<'i> BinaryInstaller<'i> {
         };
         binary
             .find_executable()
-            .map_err(|error| error.of(&self.wanted.package))?;
+            .map_err(|error| error.for_package(&self.wanted.package))?;
         Ok(Artifact::Binary(binary))
     }
 
     /// Returns the package for this platform, and the address that it was found under. A package
     /// that is already installed or cached is reused. If one has to be fetched and the version is
     /// not pinned, its hashes replace those of `entry`.
-    fn package(
+    fn obtain_package(
         &self,
-        search: &Search<'_, BinaryOffer>,
+        search: &ProviderSearch<'_, BinaryOffer>,
         entry: &mut LockedBinary,
         is_pinned: bool,
         notes: &mut Vec<String>,
-    ) -> Result<(ProviderAddress, Unpacked), Error> {
+    ) -> Result<(ProviderAddress, UnpackedPackage), Error> {
         let platform = Platform::current();
         let locked = entry.hashes_of(&platform);
         let cached = |address| {
             self.terraform.store.find(
-                &Release {
+                &PlatformRelease {
                     address,
                     version: &entry.version,
                     platform: &platform,
@@ -153,7 +153,7 @@ impl<'i> BinaryInstaller<'i> {
         }
 
         let may_pin = !is_pinned || self.context.options.platforms.contains(&platform);
-        let expected = verify::Request {
+        let expected = verify::PackageRequest {
             version: &entry.version,
             platform: &platform,
             locked: &locked,
@@ -164,14 +164,14 @@ impl<'i> BinaryInstaller<'i> {
             offer,
             package,
             hashes,
-        } = match self.instead_of_terraforms(search, &expected, notes)? {
+        } = match self.fetch_from_configured_sources(search, &expected, notes)? {
             Some(found) => found,
             None => self.fetch_first(search, &self.names, &expected)?,
         };
 
         notes.push(match (&offer.payload, &offer.signer) {
             (payload, Some(key)) => format!("from {payload}, signed by key {key}"),
-            (payload @ Payload::Archive(Archive::Remote(_) | Archive::Oci { .. }), None) => {
+            (payload @ PackageFiles::Archive(Archive::Remote(_) | Archive::Oci { .. }), None) => {
                 format!("from {payload}, not signed")
             }
             (payload, None) => format!("from {payload}"),
@@ -187,10 +187,10 @@ impl<'i> BinaryInstaller<'i> {
     /// locked to Terraform's registry only because Terraform has installed the provider here. Every
     /// other checkout would then download it from that registry, which nobody has chosen. `None` if
     /// that is not the case, or if the fetch fails.
-    fn instead_of_terraforms(
+    fn fetch_from_configured_sources(
         &self,
-        search: &Search<'_, BinaryOffer>,
-        request: &verify::Request<'_>,
+        search: &ProviderSearch<'_, BinaryOffer>,
+        request: &verify::PackageRequest<'_>,
         notes: &mut Vec<String>,
     ) -> Result<Option<VerifiedPackage>, Error> {
         let context = self.context;
@@ -222,7 +222,7 @@ impl<'i> BinaryInstaller<'i> {
 
     /// The package that the root has used so far, if it is intact and `entry` still pins it. `None`
     /// in a pull request, which may have written the receipt.
-    fn installed(&self, entry: &LockedBinary) -> Option<Unpacked> {
+    fn installed(&self, entry: &LockedBinary) -> Option<UnpackedPackage> {
         let root = &self.context.inventory.root;
         let receipt = Receipt::find(&self.context.inventory, &entry.package)?;
         if self.context.inventory.is_pull_request() {
@@ -236,7 +236,7 @@ impl<'i> BinaryInstaller<'i> {
             return None;
         };
         let store = &self.terraform.store;
-        let package = Unpacked {
+        let package = UnpackedPackage {
             directory: root.join(directory),
             hash,
         };
@@ -247,7 +247,7 @@ impl<'i> BinaryInstaller<'i> {
     /// against.
     fn add_platform(
         &self,
-        names: &Names,
+        names: &ProviderNames,
         entry: &mut LockedBinary,
         platform: &Platform,
     ) -> Result<(), Error> {
@@ -261,7 +261,7 @@ impl<'i> BinaryInstaller<'i> {
             )?;
             // Terraform's lock file does not say which platforms its hashes are for, and often
             // covers only one.
-            let expected = verify::Request {
+            let expected = verify::PackageRequest {
                 version: &entry.version,
                 platform,
                 locked,
@@ -278,8 +278,8 @@ impl<'i> BinaryInstaller<'i> {
 impl Installer for BinaryInstaller<'_> {
     type Offer = BinaryOffer;
 
-    fn preference(_: &Search<'_, BinaryOffer>) -> Preference {
-        Preference::Release
+    fn preference(_: &ProviderSearch<'_, BinaryOffer>) -> VersionPreference {
+        VersionPreference::Release
     }
 
     fn previous(&self) -> Option<Entry> {
@@ -332,7 +332,7 @@ impl Installer for BinaryInstaller<'_> {
     /// The sources of the binary. What Terraform has installed in the root comes first. If the
     /// version is inherited from Terraform, that is the only source, so no other has to be asked
     /// for versions.
-    fn search(&self, is_pinned: bool) -> Result<Search<'_, BinaryOffer>, Error> {
+    fn search(&self, is_pinned: bool) -> Result<ProviderSearch<'_, BinaryOffer>, Error> {
         let context = self.context;
         let package = &self.wanted.package;
         let mut search =
@@ -360,7 +360,7 @@ impl Installer for BinaryInstaller<'_> {
         Ok(search)
     }
 
-    fn not_found(&self, search: &Search<'_, BinaryOffer>) -> Error {
+    fn not_found(&self, search: &ProviderSearch<'_, BinaryOffer>) -> Error {
         Error::NotFound {
             package: self.wanted.package.clone(),
             address: Box::new(self.names.address.clone()),
@@ -372,7 +372,7 @@ impl Installer for BinaryInstaller<'_> {
     /// this platform and for those that `--platform` names.
     fn install(
         &self,
-        search: &Search<'_, BinaryOffer>,
+        search: &ProviderSearch<'_, BinaryOffer>,
         version: &Version,
         is_pinned: bool,
         notes: &mut Vec<String>,
@@ -383,7 +383,7 @@ impl Installer for BinaryInstaller<'_> {
             entry.hashes.clone_from(&pinned.hashes);
         }
 
-        let (address, package) = self.package(search, &mut entry, is_pinned, notes)?;
+        let (address, package) = self.obtain_package(search, &mut entry, is_pinned, notes)?;
         notes.extend(self.inherited.get().and_then(|inherited| {
             inherited.comparison(&address, version, &entry.hashes_of(&Platform::current()))
         }));
@@ -403,7 +403,7 @@ impl Installer for BinaryInstaller<'_> {
             entry.hashes.clone_from(&previous.hashes);
         }
 
-        let names = Names::of(self.wanted, Some(&entry), &self.terraform.default_host)?;
+        let names = ProviderNames::of(self.wanted, Some(&entry), &self.terraform.default_host)?;
         for platform in &self.context.options.platforms {
             self.add_platform(&names, &mut entry, platform)?;
         }

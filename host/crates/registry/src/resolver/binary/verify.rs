@@ -9,15 +9,15 @@ use super::BinaryInstaller;
 use crate::binaries::config::TerraformLock;
 use crate::binaries::error::{BinaryError, Result};
 use crate::binaries::locked::Hashes;
-use crate::binaries::names::Names;
-use crate::binaries::store::{Release, Store, Unpacked};
+use crate::binaries::names::ProviderNames;
+use crate::binaries::store::{PackageStore, PlatformRelease, UnpackedPackage};
 use crate::binaries::{PackageHash, Platform, archive};
-use crate::error::listed;
-use crate::source::{Archive, BinaryOffer, Payload, Search};
+use crate::error::comma_separated;
+use crate::source::{Archive, BinaryOffer, PackageFiles, ProviderSearch};
 use crate::{ContentHash, Error};
 
 /// The package to fetch.
-pub(super) struct Request<'r> {
+pub(super) struct PackageRequest<'r> {
     pub version: &'r Version,
     pub platform: &'r Platform,
     /// The hashes that `pravo.lock` has for this platform.
@@ -30,14 +30,14 @@ pub(super) struct Request<'r> {
 
 pub(super) struct VerifiedPackage {
     pub offer: BinaryOffer,
-    pub package: Unpacked,
+    pub package: UnpackedPackage,
     /// The hash of its contents and, if it is known, that of its archive.
     pub hashes: Hashes,
 }
 
 /// What a package must match. An empty set accepts any package.
-struct Expected<'s> {
-    store: &'s Store,
+struct ExpectedHashes<'s> {
+    store: &'s PackageStore,
     from: String,
     published: Hashes,
     locked: Hashes,
@@ -46,7 +46,7 @@ struct Expected<'s> {
     terraform: Option<&'s Hashes>,
 }
 
-impl Expected<'_> {
+impl ExpectedHashes<'_> {
     /// Checks a package against the hashes of its source, of Terraform's lock file and of
     /// `pravo.lock`. `archive` and `contents` are its `zh:` and `h1:` hashes, as far as they are
     /// known yet.
@@ -59,7 +59,7 @@ impl Expected<'_> {
                 from,
                 reason: format!(
                     "its hash is {found}, its source says {}",
-                    listed(&self.published)
+                    comma_separated(&self.published)
                 ),
             });
         }
@@ -105,11 +105,11 @@ impl BinaryInstaller<'_> {
     /// other registry's build, so it is skipped if it does not match the lock file.
     pub(super) fn fetch_first(
         &self,
-        search: &Search<'_, BinaryOffer>,
-        names: &Names,
-        request: &Request<'_>,
+        search: &ProviderSearch<'_, BinaryOffer>,
+        names: &ProviderNames,
+        request: &PackageRequest<'_>,
     ) -> Result<VerifiedPackage, Error> {
-        let Request {
+        let PackageRequest {
             version, platform, ..
         } = *request;
         let mut failure = None;
@@ -127,7 +127,7 @@ impl BinaryInstaller<'_> {
                 Err(error @ BinaryError::NotLocked { .. }) if is_alias => {
                     failure.get_or_insert(error);
                 }
-                Err(error) => return Err(error.of(search.package)),
+                Err(error) => return Err(error.for_package(search.package)),
                 Ok((package, hashes)) => {
                     return Ok(VerifiedPackage {
                         offer,
@@ -143,13 +143,19 @@ impl BinaryInstaller<'_> {
             platform: platform.clone(),
             searched: search.to_string(),
         };
-        Err(failure.unwrap_or_else(unavailable).of(search.package))
+        Err(failure
+            .unwrap_or_else(unavailable)
+            .for_package(search.package))
     }
 
     /// Unpacks an offer if necessary and checks it. Returns the package with all its hashes.
-    fn verify(&self, offer: &BinaryOffer, request: &Request<'_>) -> Result<(Unpacked, Hashes)> {
+    fn verify(
+        &self,
+        offer: &BinaryOffer,
+        request: &PackageRequest<'_>,
+    ) -> Result<(UnpackedPackage, Hashes)> {
         let store = &self.terraform.store;
-        let release = &Release {
+        let release = &PlatformRelease {
             address: &offer.address,
             version: request.version,
             platform: request.platform,
@@ -157,8 +163,8 @@ impl BinaryInstaller<'_> {
 
         // A directory has no archive to hash, so only the hashes of contents can be compared.
         let locked = match offer.payload {
-            Payload::Directory(_) => store.contents(request.locked),
-            Payload::Archive(_) => request.locked.clone(),
+            PackageFiles::Directory(_) => store.contents(request.locked),
+            PackageFiles::Archive(_) => request.locked.clone(),
         };
         let from = offer.payload.to_string();
         if locked.is_empty() && !request.may_pin {
@@ -176,7 +182,7 @@ impl BinaryInstaller<'_> {
         let terraform = request
             .inherited
             .and_then(|inherited| inherited.hashes(release.address, release.version));
-        let expected = Expected {
+        let expected = ExpectedHashes {
             store,
             from,
             published,
@@ -185,14 +191,14 @@ impl BinaryInstaller<'_> {
         };
 
         let (package, archive) = match &offer.payload {
-            Payload::Directory(directory) => (
-                Unpacked {
+            PackageFiles::Directory(directory) => (
+                UnpackedPackage {
                     directory: directory.clone(),
                     hash: store.hash(directory)?,
                 },
                 None,
             ),
-            Payload::Archive(archive) => self.unpack(release, archive, &expected)?,
+            PackageFiles::Archive(archive) => self.unpack(release, archive, &expected)?,
         };
         expected.check(archive, Some(package.hash))?;
         let hashes = archive.into_iter().chain([package.hash]).collect();
@@ -203,10 +209,10 @@ impl BinaryInstaller<'_> {
     /// hash, if that is known.
     fn unpack(
         &self,
-        release: &Release<'_>,
+        release: &PlatformRelease<'_>,
         archive: &Archive,
-        expected: &Expected<'_>,
-    ) -> Result<(Unpacked, Option<PackageHash>)> {
+        expected: &ExpectedHashes<'_>,
+    ) -> Result<(UnpackedPackage, Option<PackageHash>)> {
         let store = &self.terraform.store;
         let staging = store.stage(release)?;
 

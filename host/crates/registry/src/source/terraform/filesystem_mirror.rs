@@ -10,7 +10,7 @@ use semver::Version;
 
 use crate::binaries::error::{BinaryError, Result};
 use crate::binaries::{Platform, ProviderAddress, archive};
-use crate::source::{Archive, BinaryOffer, Payload, Source, SourceError, Versions};
+use crate::source::{Archive, BinaryOffer, PackageFiles, Source, SourceError, VersionList};
 
 pub(super) struct FilesystemMirror<'s> {
     pub base: PathBuf,
@@ -39,7 +39,7 @@ impl FilesystemMirror<'_> {
     }
 
     /// All packages. An unpacked one takes precedence over its archive.
-    fn packages(&self) -> Result<BTreeMap<(Version, Platform), Payload>> {
+    fn packages(&self) -> Result<BTreeMap<(Version, Platform), PackageFiles>> {
         let mut packages = BTreeMap::new();
         for directory in self.directories()? {
             for (name, path) in entries(&directory)? {
@@ -50,7 +50,7 @@ impl FilesystemMirror<'_> {
                     packages.extend(platforms.filter_map(|(name, path)| {
                         Some((
                             (version.clone(), name.parse().ok()?),
-                            Payload::Directory(path),
+                            PackageFiles::Directory(path),
                         ))
                     }));
                 } else if let Some(release) = archive::parse_name(&name, self.address)
@@ -58,7 +58,7 @@ impl FilesystemMirror<'_> {
                 {
                     packages
                         .entry(release)
-                        .or_insert(Payload::Archive(Archive::Local(path)));
+                        .or_insert(PackageFiles::Archive(Archive::Local(path)));
                 }
             }
         }
@@ -67,7 +67,7 @@ impl FilesystemMirror<'_> {
 }
 
 impl Source<BinaryOffer> for FilesystemMirror<'_> {
-    fn versions(&self) -> Result<Versions, SourceError> {
+    fn versions(&self) -> Result<VersionList, SourceError> {
         Ok(self
             .packages()?
             .into_keys()

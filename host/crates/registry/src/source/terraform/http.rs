@@ -22,7 +22,7 @@ const MAX_DOCUMENT: u64 = 16 << 20;
 const TERRAFORM_GET: &str = "x-terraform-get";
 
 /// The HTTP client for Terraform's registries and mirrors.
-pub struct Http(Client);
+pub struct TerraformHttp(Client);
 
 /// The host whose token a request carries, if the user has one.
 #[derive(Clone, Copy)]
@@ -56,7 +56,7 @@ pub struct Document {
 }
 
 /// A successful response that says where a module is.
-pub struct Pointer {
+pub struct ModulePointer {
     pub document: Document,
     /// The header `X-Terraform-Get`.
     pub header: Option<String>,
@@ -94,7 +94,7 @@ impl Document {
     }
 }
 
-impl Http {
+impl TerraformHttp {
     /// Creates a client with the timeout and the number of retries that Terraform's variables set.
     pub fn new(environment: &Environment) -> Self {
         let number = |name| {
@@ -119,12 +119,12 @@ impl Http {
     pub fn get(&self, url: &Url, login: Option<Login<'_>>) -> Result<Option<Document>> {
         let credential = login.map_or(download::Login::Anonymous, Login::credential);
         let response = self.0.get(url, credential, MAX_DOCUMENT);
-        found(url, login, response.map(Document::from))
+        none_if_not_found(url, login, response.map(Document::from))
     }
 
-    /// Asks a URL where a module is. Like [`Http::get`], but accepts status 204 too. Without a
-    /// registry's `login`, the request logs in with `.netrc`.
-    pub fn pointer(&self, url: &Url, login: Option<Login<'_>>) -> Result<Option<Pointer>> {
+    /// Asks a URL where a module is. Like [`TerraformHttp::get`], but accepts status 204 too.
+    /// Without a registry's `login`, the request logs in with `.netrc`.
+    pub fn pointer(&self, url: &Url, login: Option<Login<'_>>) -> Result<Option<ModulePointer>> {
         let token = match login {
             Some(login) if is_https(url) => login.token,
             _ => None,
@@ -139,7 +139,7 @@ impl Http {
                         .get(TERRAFORM_GET)
                         .and_then(|value| value.to_str().ok())
                         .map(str::to_owned);
-                    Ok(Pointer {
+                    Ok(ModulePointer {
                         header,
                         document: document.into(),
                     })
@@ -152,7 +152,7 @@ impl Http {
                 Err(error) => Err(error),
             }
         };
-        found(url, login, response)
+        none_if_not_found(url, login, response)
     }
 
     /// Sends a `GET` for which any successful status is accepted, and keeps the header
@@ -161,13 +161,13 @@ impl Http {
         &self,
         url: &Url,
         token: Option<&String>,
-    ) -> Result<Pointer, download::Error> {
+    ) -> Result<ModulePointer, download::Error> {
         let mut request = Request::new(Method::GET, url.clone(), MAX_DOCUMENT);
         request.authorization = token.map(|token| format!("Bearer {token}"));
         let reply = self.0.exchange(&request, || Ok(Vec::new()))?;
         let header = reply.header(TERRAFORM_GET).next().map(str::to_owned);
         match (reply.body, reply.status) {
-            (Ok(body), _) => Ok(Pointer {
+            (Ok(body), _) => Ok(ModulePointer {
                 document: Document {
                     url: reply.url,
                     body,
@@ -205,7 +205,7 @@ impl Http {
         self.download_at_most(url, archive::MAX_BYTES, directory)
     }
 
-    /// Like [`Http::download_at_most`], but with a registry's token instead of `.netrc`.
+    /// Like [`TerraformHttp::download_at_most`], but with a registry's token instead of `.netrc`.
     pub fn download_as(
         &self,
         url: &Url,
@@ -216,11 +216,11 @@ impl Http {
         let response = self
             .0
             .download(url, login.credential(), max_bytes, directory);
-        found(url, Some(login), response)?
+        none_if_not_found(url, Some(login), response)?
             .ok_or_else(|| failure(url, download::Error::Status(StatusCode::NOT_FOUND)))
     }
 
-    /// Like [`Http::download`], with another size limit than that of a provider.
+    /// Like [`TerraformHttp::download`], with another size limit than that of a provider.
     pub fn download_at_most(&self, url: &Url, max_bytes: u64, directory: &Path) -> Result<File> {
         self.0
             .download(url, download::Login::Netrc, max_bytes, directory)
@@ -252,7 +252,7 @@ fn has_status(error: &download::Error, status: StatusCode) -> bool {
 }
 
 /// Turns status 404 into `None`, and explains a refusal by a registry.
-fn found<T>(
+fn none_if_not_found<T>(
     url: &Url,
     login: Option<Login<'_>>,
     response: Result<T, download::Error>,

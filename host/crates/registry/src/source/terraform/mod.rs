@@ -7,35 +7,35 @@ mod oci_mirror;
 mod registry;
 mod signature;
 
-pub(crate) use self::http::{Http, Login, Pointer, join, shown};
+pub(crate) use self::http::{Login, ModulePointer, TerraformHttp, join, shown};
 use crate::binaries::ProviderAddress;
-use crate::binaries::config::{CliConfig, Location};
+use crate::binaries::config::{CliConfig, InstallLocation};
 use crate::oci::Client;
 use crate::source::{BinaryOffer, Source};
 
 /// Opens the source of a provider at a location. Nothing is read yet.
 pub(crate) fn open<'s>(
-    location: Location,
+    location: InstallLocation,
     address: &'s ProviderAddress,
     config: &'s CliConfig,
-    http: &'s Http,
+    http: &'s TerraformHttp,
     oci: &'s Client,
 ) -> Box<dyn Source<BinaryOffer> + 's> {
     match location {
-        Location::FilesystemMirror(base) => {
+        InstallLocation::FilesystemMirror(base) => {
             Box::new(filesystem_mirror::FilesystemMirror { base, address })
         }
-        Location::NetworkMirror(base) => Box::new(network_mirror::NetworkMirror {
+        InstallLocation::NetworkMirror(base) => Box::new(network_mirror::NetworkMirror {
             base,
             address,
             config,
             http,
         }),
-        Location::OciMirror(template) => Box::new(oci_mirror::OciMirror {
+        InstallLocation::OciMirror(template) => Box::new(oci_mirror::OciMirror {
             template,
             address,
             client: oci,
         }),
-        Location::Direct => Box::new(registry::Registry::new(address, config, http)),
+        InstallLocation::Direct => Box::new(registry::Registry::new(address, config, http)),
     }
 }

@@ -9,18 +9,18 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use url::Url;
 
-use super::http::{Document, Http, Login, join, join_verified, shown, with_login_of};
+use super::http::{Document, Login, TerraformHttp, join, join_verified, shown, with_login_of};
 use crate::binaries::config::CliConfig;
 use crate::binaries::error::Result;
 use crate::binaries::locked::Hashes;
 use crate::binaries::{Platform, ProviderAddress};
-use crate::source::{Archive, BinaryOffer, Payload, Source, SourceError, Versions};
+use crate::source::{Archive, BinaryOffer, PackageFiles, Source, SourceError, VersionList};
 
 pub(super) struct NetworkMirror<'s> {
     pub base: Url,
     pub address: &'s ProviderAddress,
     pub config: &'s CliConfig,
-    pub http: &'s Http,
+    pub http: &'s TerraformHttp,
 }
 
 #[derive(Deserialize)]
@@ -65,9 +65,9 @@ impl NetworkMirror<'_> {
 }
 
 impl Source<BinaryOffer> for NetworkMirror<'_> {
-    fn versions(&self) -> Result<Versions, SourceError> {
+    fn versions(&self) -> Result<VersionList, SourceError> {
         let Some(document) = self.get("index")? else {
-            return Ok(Versions::default());
+            return Ok(VersionList::default());
         };
         Ok(document
             .json::<Index>()?
@@ -116,7 +116,7 @@ impl Source<BinaryOffer> for NetworkMirror<'_> {
         let url = with_login_of(&self.base, url);
         Ok(Some(BinaryOffer {
             address: self.address.clone(),
-            payload: Payload::Archive(Archive::Remote(url)),
+            payload: PackageFiles::Archive(Archive::Remote(url)),
             hashes,
             signer: None,
         }))

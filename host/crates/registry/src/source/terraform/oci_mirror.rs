@@ -8,7 +8,7 @@ use semver::Version;
 use crate::binaries::config::RepositoryTemplate;
 use crate::binaries::{BinaryError, PackageHash, Platform, ProviderAddress};
 use crate::oci::{Client, Descriptor, Repository, RepositoryName, tag_of, version_of};
-use crate::source::{Archive, BinaryOffer, Payload, Source, SourceError, Versions};
+use crate::source::{Archive, BinaryOffer, PackageFiles, Source, SourceError, VersionList};
 
 const INDEX_TYPE: &str = "application/vnd.opentofu.provider";
 const TARGET_TYPE: &str = "application/vnd.opentofu.provider-target";
@@ -36,7 +36,7 @@ impl OciMirror<'_> {
 }
 
 impl Source<BinaryOffer> for OciMirror<'_> {
-    fn versions(&self) -> Result<Versions, SourceError> {
+    fn versions(&self) -> Result<VersionList, SourceError> {
         Ok(self
             .repository()?
             .tags()?
@@ -93,7 +93,7 @@ impl Source<BinaryOffer> for OciMirror<'_> {
             [PackageHash::Archive(layer.digest)].into(),
         )]
         .into();
-        let payload = Payload::Archive(Archive::Oci {
+        let payload = PackageFiles::Archive(Archive::Oci {
             repository: repository.name().clone(),
             tag,
             layer: Box::new(layer),

@@ -10,15 +10,15 @@ use semver::Version;
 use serde::Deserialize;
 use url::Url;
 
-use super::http::{Document, Http, Login, is_https, join, join_verified, shown};
+use super::http::{Document, Login, TerraformHttp, is_https, join, join_verified, shown};
 use super::signature;
 use crate::binaries::address::OPENTOFU_HOST;
 use crate::binaries::config::{CliConfig, with_final_slash};
 use crate::binaries::error::{BinaryError, Result, printable};
 use crate::binaries::locked::Hashes;
 use crate::binaries::{PackageHash, Platform, ProviderAddress, archive};
-use crate::error::listed;
-use crate::source::{Archive, BinaryOffer, Payload, Source, SourceError, Versions};
+use crate::error::comma_separated;
+use crate::source::{Archive, BinaryOffer, PackageFiles, Source, SourceError, VersionList};
 
 /// The maximum number of pages in a list of versions, and the limit of their total size.
 const MAX_PAGES: usize = 200;
@@ -27,7 +27,7 @@ const MAX_LIST: usize = 32 << 20;
 pub(super) struct Registry<'s> {
     address: &'s ProviderAddress,
     config: &'s CliConfig,
-    http: &'s Http,
+    http: &'s TerraformHttp,
     /// The URL of `providers.v1`, once discovered.
     service: OnceCell<Url>,
 }
@@ -78,7 +78,11 @@ struct Key {
 }
 
 impl<'s> Registry<'s> {
-    pub fn new(address: &'s ProviderAddress, config: &'s CliConfig, http: &'s Http) -> Self {
+    pub fn new(
+        address: &'s ProviderAddress,
+        config: &'s CliConfig,
+        http: &'s TerraformHttp,
+    ) -> Self {
         Self {
             address,
             config,
@@ -179,8 +183,8 @@ impl<'s> Registry<'s> {
 }
 
 impl Source<BinaryOffer> for Registry<'_> {
-    fn versions(&self) -> Result<Versions, SourceError> {
-        let mut versions = Versions::default();
+    fn versions(&self) -> Result<VersionList, SourceError> {
+        let mut versions = VersionList::default();
         let first = self.endpoint("versions")?;
         let Some(mut document) = self.get(&first)? else {
             return Ok(versions);
@@ -249,7 +253,7 @@ impl Source<BinaryOffer> for Registry<'_> {
         {
             return Err(BinaryError::Protocol {
                 version: version.clone(),
-                protocols: printable(&listed(protocols)),
+                protocols: printable(&comma_separated(protocols)),
             }
             .into());
         }
@@ -291,7 +295,7 @@ impl Source<BinaryOffer> for Registry<'_> {
         hashes.insert(platform.clone(), Hashes::from([hash]));
         Ok(Some(BinaryOffer {
             address: self.address.clone(),
-            payload: Payload::Archive(Archive::Remote(url)),
+            payload: PackageFiles::Archive(Archive::Remote(url)),
             hashes,
             signer,
         }))

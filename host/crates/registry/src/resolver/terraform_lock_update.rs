@@ -6,11 +6,11 @@
 use std::io;
 use std::path::Path;
 
-use super::{Context, Resolution, ResolvedProvider};
-use crate::binaries::config::{Selection, TERRAFORM_LOCK, TerraformLock};
-use crate::binaries::names::Names;
+use super::{Resolution, ResolveContext, ResolvedProvider};
+use crate::binaries::config::{TERRAFORM_LOCK, TerraformLock, VersionSelection};
+use crate::binaries::names::ProviderNames;
 use crate::launcher::{read_terraform_lock, write_terraform_lock};
-use crate::requirement::Wanted;
+use crate::requirement::ParsedRequirement;
 use crate::{Entry, Error, Origin, Package};
 
 /// An entry of Terraform's file whose version is older than pravo's, or does not satisfy the
@@ -18,15 +18,15 @@ use crate::{Entry, Error, Origin, Package};
 #[derive(Clone, Debug)]
 pub(super) struct LaggingEntry {
     package: Package,
-    replacement: Selection,
+    replacement: VersionSelection,
 }
 
-impl Context {
+impl ResolveContext {
     /// The entries of `.terraform.lock.hcl` that lag behind a resolved provider, each with its
     /// replacement. There are none unless a Terraform module requires the provider.
     pub(super) fn lagging_entries(
         &self,
-        wanted: &Wanted,
+        wanted: &ParsedRequirement,
         provider: &ResolvedProvider,
     ) -> Result<Vec<LaggingEntry>, Error> {
         let package = &wanted.package;
@@ -49,14 +49,14 @@ impl Context {
             && !self.lock.terraform_versions().contains_key(package)
             && !self.upgrades(package);
 
-        let names = Names::of(wanted, binary, locks.default_host)?;
+        let names = ProviderNames::of(wanted, binary, locks.default_host)?;
         let entries = locks
             .terraforms
             .versions(&names.address, locks.default_host);
         Ok(entries
             .into_iter()
             .filter(|(_, version)| {
-                (*version < entry.version() && !was_chosen_later) || !wanted.fits(version)
+                (*version < entry.version() && !was_chosen_later) || !wanted.allows_version(version)
             })
             .map(|(address, _)| {
                 // Another registry may have its own build, which these hashes would rule out.
@@ -66,7 +66,7 @@ impl Context {
                     .flat_map(|locked| locked.hashes.values());
                 LaggingEntry {
                     package: package.clone(),
-                    replacement: Selection {
+                    replacement: VersionSelection {
                         address: address.clone(),
                         version: entry.version().clone(),
                         hashes: hashes.flatten().copied().collect(),
@@ -122,7 +122,7 @@ impl Resolution {
 }
 
 /// Tells the user about one changed entry of `.terraform.lock.hcl`.
-fn note(selection: &Selection) -> String {
+fn note(selection: &VersionSelection) -> String {
     let about_hashes = if selection.hashes.is_empty() {
         " pravo runs another build, so the next init with Terraform or OpenTofu adds the hashes."
     } else {

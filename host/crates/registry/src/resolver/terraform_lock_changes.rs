@@ -8,11 +8,11 @@ use std::io;
 
 use semver::Version;
 
-use super::{Context, ResolvedProvider};
+use super::{ResolveContext, ResolvedProvider};
 use crate::binaries::address::OPENTOFU_HOST;
 use crate::binaries::config::{TERRAFORM_LOCK, TerraformLock};
-use crate::binaries::names::Names;
-use crate::requirement::{Wanted, wanted};
+use crate::binaries::names::ProviderNames;
+use crate::requirement::{ParsedRequirement, parse_requirements};
 use crate::{Entry, Error, Inventory, LockFile, Origin, Package, Requirement};
 
 /// Whether `pinned` is replaced by the version that Terraform's file has `now`. `noted` is the
@@ -25,13 +25,13 @@ fn gives_way(pinned: &Version, noted: Option<&Version>, now: &Version) -> bool {
 }
 
 /// The two lock files of a root.
-pub(super) struct Locks<'a> {
+pub(super) struct LockFiles<'a> {
     own: &'a LockFile,
     pub terraforms: TerraformLock,
     pub default_host: &'a str,
 }
 
-impl<'a> Locks<'a> {
+impl<'a> LockFiles<'a> {
     /// Reads `.terraform.lock.hcl`, and pairs it with `own`, the contents of `pravo.lock`.
     fn read(
         inventory: &Inventory,
@@ -51,9 +51,13 @@ impl<'a> Locks<'a> {
 
     /// The version that Terraform's file has for a provider, under its locked address or else under
     /// the address that the requirement names.
-    pub fn terraforms_version(&self, wanted: &Wanted) -> Result<Option<&Version>, Error> {
-        let pinned = Names::of(wanted, self.own.binary(&wanted.package), self.default_host)?;
-        let unpinned = Names::of(wanted, None, self.default_host)?;
+    pub fn terraforms_version(
+        &self,
+        wanted: &ParsedRequirement,
+    ) -> Result<Option<&Version>, Error> {
+        let pinned =
+            ProviderNames::of(wanted, self.own.binary(&wanted.package), self.default_host)?;
+        let unpinned = ProviderNames::of(wanted, None, self.default_host)?;
         Ok([pinned, unpinned]
             .iter()
             .find_map(|names| self.terraforms.version(&names.address, self.default_host)))
@@ -61,7 +65,10 @@ impl<'a> Locks<'a> {
 
     /// The version in Terraform's file, if it has to replace the pinned one. That applies to
     /// binaries and bundled providers. A component that the user has chosen has its own versions.
-    pub fn update(&self, wanted: &Wanted) -> Result<Option<&Version>, Error> {
+    pub fn changed_terraform_version(
+        &self,
+        wanted: &ParsedRequirement,
+    ) -> Result<Option<&Version>, Error> {
         let pinned = match self.own.entry(&wanted.package) {
             Some(Entry::Binary(locked)) => &locked.version,
             Some(Entry::Component(locked))
@@ -74,23 +81,28 @@ impl<'a> Locks<'a> {
         let noted = self.own.terraform_versions().get(&wanted.package);
         Ok(self
             .terraforms_version(wanted)?
-            .filter(|now| gives_way(pinned, noted, now) && wanted.fits(now)))
+            .filter(|now| gives_way(pinned, noted, now) && wanted.allows_version(now)))
     }
 }
 
-impl Context {
+impl ResolveContext {
     /// The lock files, if a Terraform module requires the package.
-    pub(super) fn locks_for(&self, package: &Package) -> Result<Option<Locks<'_>>, Error> {
+    pub(super) fn locks_for(&self, package: &Package) -> Result<Option<LockFiles<'_>>, Error> {
         let host = self.options.default_registry.as_deref();
-        self.is_of_modules(package)
-            .then(|| Locks::read(&self.inventory, &self.lock, host))
+        self.is_required_by_modules(package)
+            .then(|| LockFiles::read(&self.inventory, &self.lock, host))
             .transpose()
     }
 
     /// The version that `.terraform.lock.hcl` has changed to, if that replaces the pinned one.
-    pub(super) fn update(&self, wanted: &Wanted) -> Result<Option<Version>, Error> {
+    pub(super) fn changed_terraform_version(
+        &self,
+        wanted: &ParsedRequirement,
+    ) -> Result<Option<Version>, Error> {
         match self.locks_for(&wanted.package)? {
-            Some(locks) if !self.upgrades(&wanted.package) => Ok(locks.update(wanted)?.cloned()),
+            Some(locks) if !self.upgrades(&wanted.package) => {
+                Ok(locks.changed_terraform_version(wanted)?.cloned())
+            }
             _ => Ok(None),
         }
     }
@@ -99,7 +111,7 @@ impl Context {
     /// in use. An entry of an earlier release stays as it is until its version changes.
     pub(super) fn note_terraforms_version(
         &self,
-        wanted: &Wanted,
+        wanted: &ParsedRequirement,
         provider: &mut ResolvedProvider,
         noted: &mut BTreeMap<Package, Version>,
     ) -> Result<(), Error> {
@@ -115,7 +127,7 @@ impl Context {
         if is_kept && entry.version() != version && noted.get(package) != Some(version) {
             provider.notes.push(format!(
                 "{TERRAFORM_LOCK} has {version}, which is not used because {}",
-                if wanted.fits(version) {
+                if wanted.allows_version(version) {
                     "pravo.lock has a newer version"
                 } else {
                     "it does not satisfy the constraints"
@@ -144,15 +156,18 @@ impl Inventory {
         let required = requirements
             .iter()
             .filter(|requirement| of_modules.contains(requirement.package.as_str()));
-        let wanted = wanted(required)?;
+        let wanted = parse_requirements(required)?;
         if wanted.is_empty() || !self.root.join(TERRAFORM_LOCK).exists() {
             return Ok(());
         }
         let own = self.read_lock()?.unwrap_or_default();
         let user = crate::UserSettings::read_in(&self.environment)?;
-        let locks = Locks::read(self, &own, user.default_registry.as_deref())?;
+        let locks = LockFiles::read(self, &own, user.default_registry.as_deref())?;
         for wanted in &wanted {
-            if let Some((version, pinned)) = locks.update(wanted)?.zip(own.entry(&wanted.package)) {
+            if let Some((version, pinned)) = locks
+                .changed_terraform_version(wanted)?
+                .zip(own.entry(&wanted.package))
+            {
                 return Err(Error::not_initialised(
                     &wanted.package,
                     format!(
