@@ -70,13 +70,16 @@ pub struct AddressError {
 const MAX_SEGMENTS: usize = 256;
 
 /// Displays segments, optionally after an address.
-struct Segments<'a>(Option<&'a Address>, &'a [Segment]);
+struct Segments<'a> {
+    parent: Option<&'a Address>,
+    segments: &'a [Segment],
+}
 
 impl fmt::Display for Segments<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.0.map_or("", Address::as_str))?;
-        for (i, segment) in self.1.iter().enumerate() {
-            if !matches!(segment, Segment::Index(_)) && (i > 0 || self.0.is_some()) {
+        f.write_str(self.parent.map_or("", Address::as_str))?;
+        for (i, segment) in self.segments.iter().enumerate() {
+            if !matches!(segment, Segment::Index(_)) && (i > 0 || self.parent.is_some()) {
                 f.write_str(".")?;
             }
             match segment {
@@ -96,7 +99,11 @@ impl Address {
     /// # Errors
     /// If there are no segments, or too many.
     pub fn from_segments(segments: &[Segment]) -> Result<Self, AddressError> {
-        let text = Segments(None, segments).to_string();
+        let text = Segments {
+            parent: None,
+            segments,
+        }
+        .to_string();
         if segments.is_empty() || segments.len() > MAX_SEGMENTS {
             let reason = if segments.is_empty() {
                 "it is empty"
@@ -113,11 +120,11 @@ impl Address {
 
     /// The address of a direct child.
     pub fn below(&self, segment: &Segment) -> Self {
-        Self(
-            Segments(Some(self), std::slice::from_ref(segment))
-                .to_string()
-                .into(),
-        )
+        let child = Segments {
+            parent: Some(self),
+            segments: std::slice::from_ref(segment),
+        };
+        Self(child.to_string().into())
     }
 
     /// The canonical string.
@@ -356,10 +363,11 @@ impl Ord for Address {
         let difference = written_segments(&self.0)
             .zip(written_segments(&other.0))
             .find(|(one, other)| one != other);
-        difference.map_or_else(
-            || self.0.len().cmp(&other.0.len()),
-            |(one, other)| written_key(one).cmp(&written_key(other)),
-        )
+        match difference {
+            Some((one, other)) => written_key(one).cmp(&written_key(other)),
+            // One address is a prefix of the other, and the shorter one comes first.
+            None => self.0.len().cmp(&other.0.len()),
+        }
     }
 }
 

@@ -152,7 +152,8 @@ impl Dependencies {
     /// The union of many sets.
     #[doc(hidden)]
     pub fn union_of(sets: impl IntoIterator<Item = Self>) -> Self {
-        let (mut addresses, mut large) = (Vec::new(), Vec::new());
+        let mut addresses = Vec::new();
+        let mut large = Vec::new();
         for set in sets {
             match set.parts() {
                 Parts::Addresses(few) => addresses.extend_from_slice(few),
@@ -239,7 +240,9 @@ impl Dependencies {
 
     /// Whether it contains an address.
     pub fn contains(&self, address: &Address) -> bool {
-        let (mut at, mut place, mut depth) = (self, None, 0);
+        let mut at = self;
+        let mut place = None;
+        let mut depth = 0;
         loop {
             match &at.0 {
                 Set::Few(addresses) => return is_in(addresses, address),

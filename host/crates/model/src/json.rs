@@ -67,12 +67,11 @@ fn parse_at(text: &str, depth: usize, split: usize) -> serde_json::Result<Json> 
         && ["\"$s", "\"$\\", "\"\\u0024"]
             .iter()
             .any(|start| text.contains(start));
-    match text
-        .trim_start()
-        .chars()
-        .next()
-        .filter(|_| may_hold_marker || depth < split)
-    {
+    if !may_hold_marker && depth >= split {
+        return serde_json::from_str(text);
+    }
+
+    match text.trim_start().chars().next() {
         Some('{') => {
             let entries: BTreeMap<String, &RawValue> = serde_json::from_str(text)?;
             entries

@@ -52,6 +52,14 @@ enum Unit {
     Count,
 }
 
+/// One row in the table of limits. Durations are in milliseconds.
+struct LimitDefinition {
+    name: &'static str,
+    unit: Unit,
+    default: u64,
+    maximum: u64,
+}
+
 impl Limit {
     /// Every limit.
     pub const ALL: [Limit; 15] = [
@@ -74,7 +82,7 @@ impl Limit {
 
     /// Its name in messages and in the documentation.
     pub fn name(self) -> &'static str {
-        self.row().0
+        self.row().name
     }
 
     /// The environment variable that sets it.
@@ -86,9 +94,9 @@ impl Limit {
     }
 
     /// Its name, unit, default (in milliseconds for durations) and maximum.
-    fn row(self) -> (&'static str, Unit, u64, u64) {
+    fn row(self) -> LimitDefinition {
         const MIB: u64 = 1 << 20;
-        match self {
+        let (name, unit, default, maximum) = match self {
             Limit::Memory => ("memory", Unit::Bytes, 256 * MIB, 4096 * MIB),
             Limit::Stack => ("stack", Unit::Bytes, MIB, 64 * MIB),
             Limit::CpuTime => ("cpu-time", Unit::Seconds, 30_000, 86_400_000),
@@ -104,6 +112,12 @@ impl Limit {
             Limit::RequestTime => ("request-time", Unit::Seconds, 60_000, 86_400_000),
             Limit::Requests => ("requests", Unit::Count, 16, 256),
             Limit::RequestRate => ("request-rate", Unit::Count, 1_000, 1_000_000),
+        };
+        LimitDefinition {
+            name,
+            unit,
+            default,
+            maximum,
         }
     }
 }
@@ -114,7 +128,7 @@ pub struct Limits([u64; Limit::ALL.len()]);
 
 impl Default for Limits {
     fn default() -> Self {
-        Self(Limit::ALL.map(|limit| limit.row().2))
+        Self(Limit::ALL.map(|limit| limit.row().default))
     }
 }
 
@@ -154,7 +168,7 @@ impl Limits {
     #[must_use]
     pub fn with(mut self, limit: Limit, value: u64) -> Self {
         if let Some(place) = self.0.get_mut(limit as usize) {
-            *place = value.clamp(1, limit.row().3);
+            *place = value.clamp(1, limit.row().maximum);
         }
         self
     }
@@ -163,12 +177,12 @@ impl Limits {
     /// the same factor over its default.
     #[must_use]
     pub fn for_apply(self, seconds: Option<u64>) -> Self {
-        let (.., usual, most) = Limit::WallClock.row();
-        let asked = seconds.unwrap_or(0).saturating_mul(1_000).min(most);
-        let (wall_clock, cpu_time) = (
-            self.get(Limit::WallClock).max(asked),
-            self.get(Limit::CpuTime) * asked.max(usual) / usual,
-        );
+        let LimitDefinition {
+            default, maximum, ..
+        } = Limit::WallClock.row();
+        let asked = seconds.unwrap_or(0).saturating_mul(1_000).min(maximum);
+        let wall_clock = self.get(Limit::WallClock).max(asked);
+        let cpu_time = self.get(Limit::CpuTime) * asked.max(default) / default;
         self.with(Limit::WallClock, wall_clock)
             .with(Limit::CpuTime, cpu_time)
     }
@@ -228,7 +242,7 @@ impl Limits {
 }
 
 fn parse(limit: Limit, text: &str) -> Result<u64, String> {
-    let (_, unit, _, most) = limit.row();
+    let LimitDefinition { unit, maximum, .. } = limit.row();
     let units: &[(&str, u64)] = match unit {
         Unit::Bytes => &[
             ("KiB", 1 << 10),
@@ -248,8 +262,8 @@ fn parse(limit: Limit, text: &str) -> Result<u64, String> {
         digits.parse::<u64>().ok()?.checked_mul(*factor)
     });
     match value {
-        Some(value) if (1..=most).contains(&value) => Ok(value),
-        Some(_) => Err(format!("from 1 to {}", show(unit, most))),
+        Some(value) if (1..=maximum).contains(&value) => Ok(value),
+        Some(_) => Err(format!("from 1 to {}", show(unit, maximum))),
         None => Err(match unit {
             Unit::Bytes => "a number of bytes, such as 1048576, 512KiB or 64MiB".to_owned(),
             Unit::Seconds => "a duration, such as 30, 500ms, 30s or 5m".to_owned(),
@@ -291,7 +305,12 @@ pub struct Exceeded {
 impl fmt::Display for Exceeded {
     /// `it exceeded its memory limit of 256MiB; raise it with PRAVO_LIMIT_MEMORY=512MiB`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (name, unit, _, most) = self.limit.row();
+        let LimitDefinition {
+            name,
+            unit,
+            maximum,
+            ..
+        } = self.limit.row();
         let bytes = if unit == Unit::Bytes
             && show(unit, self.value)
                 .bytes()
@@ -306,12 +325,12 @@ impl fmt::Display for Exceeded {
             "it exceeded its {name} limit of {}{bytes}",
             show(unit, self.value)
         )?;
-        if self.value < most {
+        if self.value < maximum {
             write!(
                 f,
                 "; raise it with {}={}",
                 self.limit.variable(),
-                show(unit, self.value.saturating_mul(2).min(most))
+                show(unit, self.value.saturating_mul(2).min(maximum))
             )?;
         }
         Ok(())

@@ -176,7 +176,9 @@ fn shortest(number: &Number) -> Option<Number> {
         return None;
     }
     let float = number.to_f64();
-    Number::from_f64(float).filter(|exact| exact == number)?;
+    if Number::from_f64(float)? != *number {
+        return None;
+    }
     float
         .to_string()
         .parse()

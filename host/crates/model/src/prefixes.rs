@@ -24,9 +24,13 @@ impl Prefixes {
         items: impl IntoIterator<Item = (&'a Address, T)>,
     ) -> Grouped<'_, T> {
         let mut groups = HashMap::<_, Vec<T>>::new();
-        for (address, item) in items.into_iter().take_while(|_| !self.0.is_empty()) {
-            self.around(address)
-                .for_each(|prefix| groups.entry(prefix).or_default().push(item.clone()));
+        for (address, item) in items {
+            if self.0.is_empty() {
+                break;
+            }
+            for prefix in self.around(address) {
+                groups.entry(prefix).or_default().push(item.clone());
+            }
         }
         Grouped(groups)
     }

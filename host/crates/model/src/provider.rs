@@ -92,9 +92,11 @@ impl<T> Reply<T> {
 
     /// The reason, if the reply is deferred. This is meaningful only for a provider that may defer.
     pub fn deferral(&self) -> Option<&str> {
+        if self.value.is_some() || self.has_errors() {
+            return None;
+        }
         self.diagnostics
             .last()
-            .filter(|_| self.value.is_none() && !self.has_errors())
             .map(|warning| warning.summary.as_str())
     }
 

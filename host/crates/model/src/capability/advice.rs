@@ -37,16 +37,14 @@ pub fn to_cue(grant: &impl Serialize) -> String {
     fn write(value: &Value) -> String {
         match value {
             Value::Array(elements) => {
-                format!(
-                    "[{}]",
-                    Vec::from_iter(elements.iter().map(write)).join(", ")
-                )
+                let elements: Vec<_> = elements.iter().map(write).collect();
+                format!("[{}]", elements.join(", "))
             }
             Value::Object(fields) => {
                 let fields = fields
                     .iter()
                     .map(|(name, value)| format!("{}: {}", label(name), write(value)));
-                format!("{{{}}}", Vec::from_iter(fields).join(", "))
+                format!("{{{}}}", fields.collect::<Vec<_>>().join(", "))
             }
             scalar => scalar.to_string(),
         }
@@ -64,7 +62,8 @@ impl Grants {
         let same_host = self.net.iter().filter(is_same_host);
         let mut terms = grant.terms().clone();
         if terms.provider_login().is_some() {
-            (terms.extended, terms.plain_http) = (None, false);
+            terms.extended = None;
+            terms.plain_http = false;
             let is_own = |other: &Host| {
                 other.terms().has_credential() && other.terms().provider_login().is_none()
             };
@@ -95,7 +94,7 @@ impl Grants {
 
     /// The field `net` with one more entry, which is given as CUE.
     pub fn advice_adding(&self, entry: &str) -> String {
-        let mut entries = Vec::from_iter(self.written_hosts().iter().map(to_cue));
+        let mut entries: Vec<_> = self.written_hosts().iter().map(to_cue).collect();
         entries.push(entry.to_owned());
         format!("$allow: net: [{}]", entries.join(", "))
     }
@@ -185,7 +184,8 @@ impl Grants {
         if let Err(denial) = self.check_no_list(host) {
             return denial.to_string();
         }
-        let (mut hosts, bare) = (self.written_hosts(), suggested_grant(host));
+        let mut hosts = self.written_hosts();
+        let bare = suggested_grant(host);
         // The host may be a listed service at another address, and get its login.
         let listed = bare.with_lists_of(&hosts);
         if host.terms().tcp || !listed.lists_requests() {
@@ -222,7 +222,7 @@ impl Denial {
                     .chain([rule.clone()]);
                 (
                     "reads: [",
-                    Some(format!("reads: {}", to_cue(&Vec::from_iter(rules)))),
+                    Some(format!("reads: {}", to_cue(&rules.collect::<Vec<_>>()))),
                 )
             }
             Self::Unlisted(host, rule) => {

@@ -101,10 +101,8 @@ impl AwsAccess {
         host: &Host,
         authorization: Option<&str>,
     ) -> Result<AwsScope, Denial> {
-        let (endpoint, asked) = (
-            Endpoint::of(host.name()),
-            authorization.and_then(AwsScope::of_placeholder),
-        );
+        let endpoint = Endpoint::of(host.name());
+        let asked = authorization.and_then(AwsScope::of_placeholder);
         let scope = match (asked, endpoint) {
             (Some(asked), _) => asked.at(host)?,
             (
@@ -187,10 +185,10 @@ impl AwsScope {
         let (credential, _) = header
             .strip_prefix("AWS4-HMAC-SHA256 ")?
             .split_once("/aws4_request")?;
-        let mut parts = credential
-            .rsplit('/')
-            .map(|part| Some(part).filter(|part| is_name(part)));
-        Some(Self::new(parts.next()??, parts.next()??))
+        let mut parts = credential.rsplit('/');
+        let service = parts.next()?;
+        let region = parts.next()?;
+        (is_name(service) && is_name(region)).then(|| Self::new(service, region))
     }
 }
 

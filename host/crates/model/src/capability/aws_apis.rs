@@ -144,7 +144,15 @@ impl Route {
     /// Orders paths as servers do: a literal segment comes before `*`, and that before `**`.
     pub(super) fn precedence(&self) -> Vec<u8> {
         words(self.path, '/')
-            .map(|segment| u8::from(segment != "**") + u8::from(!segment.starts_with('*')))
+            .map(|segment| {
+                if segment == "**" {
+                    0
+                } else if segment.starts_with('*') {
+                    1
+                } else {
+                    2
+                }
+            })
             .collect()
     }
 

@@ -73,11 +73,10 @@ impl HttpRequest<'_> {
         let is_form = self
             .header("content-type")
             .any(|kind| kind.contains("urlencoded"));
-        let form = self
-            .body
-            .filter(|_| is_form)
-            .map(String::from_utf8_lossy)
-            .unwrap_or_default();
+        let form = String::from_utf8_lossy(match self.body {
+            Some(body) if is_form => body,
+            _ => &[],
+        });
         self.query.contains(AWS_PLACEHOLDER_KEY) || form.contains(AWS_PLACEHOLDER_KEY)
     }
 }

@@ -144,7 +144,8 @@ impl<'a> AwsRequest<'a> {
             HostKind::Other => self.parsed_body(),
             HostKind::Service | HostKind::Customer => self.form(),
         };
-        let (in_query, in_body) = (self.actions_in(query.as_bytes()), self.actions_in(form));
+        let in_query = self.actions_in(query.as_bytes());
+        let in_body = self.actions_in(form);
         let targets: Vec<_> = self
             .request
             .raw_header(TARGET)
@@ -155,10 +156,8 @@ impl<'a> AwsRequest<'a> {
             && query.is_empty()
             && body.is_some()
             && self.request.raw_header("content-encoding").next().is_none();
-        let (content_type, takes_forms) = (
-            self.content_type(),
-            self.apis.iter().any(|api| api.takes_forms),
-        );
+        let content_type = self.content_type();
+        let takes_forms = self.apis.iter().any(|api| api.takes_forms);
         match (
             in_query.as_slice(),
             in_body.as_slice(),
@@ -195,8 +194,11 @@ impl<'a> AwsRequest<'a> {
     /// The action of a service that is newer than the table can be approved, but its name is not
     /// trusted.
     fn named_if(&self, has_protocol: bool, name: &str) -> Option<Meaning> {
-        self.named(name, has_protocol)
-            .filter(|_| has_protocol || self.apis.is_empty())
+        if has_protocol || self.apis.is_empty() {
+            self.named(name, has_protocol)
+        } else {
+            None
+        }
     }
 
     fn named(&self, name: &str, is_trusted: bool) -> Option<Meaning> {
@@ -319,10 +321,12 @@ impl<'a> AwsRequest<'a> {
 
     /// The body, unless it is an upload, which no server looks into.
     fn parsed_body(&self) -> &[u8] {
-        self.request
-            .body
-            .filter(|_| !(self.request.method == "PUT" && self.signed.scope.is_s3()))
-            .unwrap_or_default()
+        let is_upload = self.request.method == "PUT" && self.signed.scope.is_s3();
+        if is_upload {
+            &[]
+        } else {
+            self.request.body.unwrap_or_default()
+        }
     }
 
     /// The body, if the service could read it as a form. In any other body, `&Action=` is part of

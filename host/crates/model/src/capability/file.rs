@@ -77,9 +77,11 @@ impl TryFrom<Written> for FileGrant {
         }: Written,
     ) -> Result<Self, CapabilityError> {
         let grant = Self { path, access };
-        let reason = if !during_plan {
+        if !during_plan {
             return Ok(grant);
-        } else if access == Access::Read {
+        }
+
+        let reason = if access == Access::Read {
             "during_plan is only for write access, since a plan may always read"
         } else if grant.includes_root() {
             "with during_plan, name the file or the subdirectory that the data source writes"

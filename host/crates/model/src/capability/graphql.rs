@@ -95,7 +95,8 @@ impl Call {
     fn is_query(&self) -> bool {
         // A server might drop the invalid bytes that U+FFFD stands for, and read other words.
         let is_clear = |document: &str| document.contains('{') && !document.contains('\u{fffd}');
-        matches!(Vec::from_iter(self.documents())[..], [document] if is_clear(document))
+        let documents: Vec<_> = self.documents().collect();
+        matches!(documents[..], [document] if is_clear(document))
             && self
                 .0
                 .iter()
@@ -106,13 +107,18 @@ impl Call {
 
 /// The word that each definition starts with, or `None` if servers could disagree on those.
 fn keywords(document: &str) -> Option<Vec<&str>> {
-    let (mut found, mut rest) = (Vec::new(), document);
-    let (mut depth, mut starts_definition) = (0_usize, true);
+    let mut found = Vec::new();
+    let mut rest = document;
+    let mut depth = 0_usize;
+    let mut starts_definition = true;
     while let Some(first) = rest.chars().next() {
         let token;
         (token, rest) = rest.split_at_checked(token_length(first, rest)?)?;
         match first {
-            '{' | '(' => (depth, starts_definition) = (depth + 1, false),
+            '{' | '(' => {
+                depth += 1;
+                starts_definition = false;
+            }
             '}' | ')' => {
                 depth = depth.checked_sub(1)?;
                 starts_definition = depth == 0 && first == '}';

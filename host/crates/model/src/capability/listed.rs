@@ -90,7 +90,8 @@ impl Grants {
 
     /// The field `net` with one more rule in each list for a host.
     pub(super) fn advice_listing(&self, host: &Host, rule: &str) -> Option<String> {
-        let (rule, mut hosts) = (rule.parse::<ReadRule>().ok()?, self.written_hosts());
+        let rule = rule.parse::<ReadRule>().ok()?;
+        let mut hosts = self.written_hosts();
         for grant in self
             .listing(host)
             .filter_map(|grant| self.as_written(grant))
@@ -143,7 +144,13 @@ impl HttpRequest<'_> {
             }
             // AWS takes no override from a body, and no framework takes one from a large PUT.
             let body_matters = actions.is_empty() && (self.method == "POST" || self.body.is_some());
-            let in_body = || body_matters.then(|| self.override_in_body())?;
+            let in_body = || {
+                if body_matters {
+                    self.override_in_body()
+                } else {
+                    None
+                }
+            };
             if let Some(part) = self.override_in_head().or_else(in_body) {
                 return Err(Denial::BypassesList(part));
             }
@@ -203,7 +210,7 @@ impl HttpRequest<'_> {
             .path
             .split('/')
             .map(|segment| if segment == "**" { "*" } else { segment });
-        let mut rule = format!("{} {}", self.method, Vec::from_iter(segments).join("/"));
+        let mut rule = format!("{} {}", self.method, segments.collect::<Vec<_>>().join("/"));
         for (index, (name, value)) in parameters(self.query).into_iter().enumerate() {
             let is_shown = !value.is_empty() || is_flag(name);
             rule.extend([

@@ -32,7 +32,8 @@ impl Capability {
         if let Self::Net(host) = self
             && let Some(rules) = &host.terms().requests
         {
-            let (host, count) = (Self::Net(host.with_requests(None)), rules.len());
+            let host = Self::Net(host.with_requests(None));
+            let count = rules.len();
             let plural = if count == 1 { "" } else { "s" };
             format!("{host}, only for {count} listed request{plural}")
         } else {

@@ -98,7 +98,8 @@ pub(super) fn with_any_names(rule: &str) -> Option<String> {
             segment
         }
     });
-    Some(Vec::from_iter(segments).join("/") + query).filter(|wider| wider != rule)
+    let wider = segments.collect::<Vec<_>>().join("/") + query;
+    (wider != rule).then_some(wider)
 }
 
 impl ReadRule {

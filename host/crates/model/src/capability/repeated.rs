@@ -4,14 +4,18 @@ use super::{CapabilityError, Denial, Grants, Host};
 
 /// Whether two grants are for the same destination.
 fn is_repeated(one: &Host, other: &Host) -> bool {
-    let (ours, theirs) = (one.terms(), other.terms());
-    (one.name(), one.port(), ours.tcp, &ours.setting)
-        == (other.name(), other.port(), theirs.tcp, &theirs.setting)
+    let ours = one.terms();
+    let theirs = other.terms();
+    one.name() == other.name()
+        && one.port() == other.port()
+        && ours.tcp == theirs.tcp
+        && ours.setting == theirs.setting
 }
 
 /// Why the credential of `other` cannot be sent with a request that `grant` allows.
 fn conflict(grant: &Host, other: &Host) -> Option<String> {
-    let (ours, theirs) = (grant.terms(), other.terms());
+    let ours = grant.terms();
+    let theirs = other.terms();
     if (ours.private, &ours.authority, ours.plain_http)
         != (theirs.private, &theirs.authority, theirs.plain_http)
     {

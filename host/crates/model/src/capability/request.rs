@@ -223,11 +223,14 @@ impl HttpRequest<'_> {
                  query",
             ));
         }
-        if let Some(rule) = missing_rule.filter(|_| !is_stated()) {
+        if let Some(rule) = missing_rule
+            && !is_stated()
+        {
             return Err(Denial::Write(rule));
         }
-        let found = self.override_in_head().or_else(|| self.override_in_body());
-        found.map_or(Ok(()), |part| Err(Denial::Override(part)))?;
+        if let Some(part) = self.override_in_head().or_else(|| self.override_in_body()) {
+            return Err(Denial::Override(part));
+        }
         // This comes last, so that it is the only objection to a request that gets it.
         if verdict == Verdict::Credential && !is_stated() {
             Err(Denial::Credentials(by_path()))
@@ -329,18 +332,27 @@ impl HttpRequest<'_> {
         let is_form =
             types.trim().is_empty() || types.contains("urlencoded") || types.contains("multipart/");
         let is_json = self.method == "POST" && types.contains("json");
-        let Some(body) = self.body.filter(|_| {
-            self.header("content-encoding")
-                .all(|encoding| encoding == "identity")
-        }) else {
-            return (is_form || is_json)
-                .then_some("a form or JSON that is compressed or in a file");
+        let is_uncompressed = self
+            .header("content-encoding")
+            .all(|encoding| encoding == "identity");
+        let body = match self.body {
+            Some(body) if is_uncompressed => body,
+            _ => {
+                return (is_form || is_json)
+                    .then_some("a form or JSON that is compressed or in a file");
+            }
         };
-        let in_form =
-            is_form.then(|| override_in_form(body).or_else(|| override_in_multipart(body)));
-        in_form
-            .flatten()
-            .or_else(|| is_json.then(|| override_in_json(body))?)
+
+        if is_form
+            && let Some(name) = override_in_form(body).or_else(|| override_in_multipart(body))
+        {
+            return Some(name);
+        }
+        if is_json {
+            override_in_json(body)
+        } else {
+            None
+        }
     }
 }
 

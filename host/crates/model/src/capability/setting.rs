@@ -93,9 +93,11 @@ impl HostSetting {
         config: &Value,
         variables: Variables<'_>,
     ) -> Option<(&str, String)> {
-        let name = self
-            .variable()
-            .filter(|_| self.values(config).is_ok_and(|found| found.is_empty()))?;
+        let name = self.variable()?;
+        let is_unset = self.values(config).is_ok_and(|found| found.is_empty());
+        if !is_unset {
+            return None;
+        }
         let value = variables(name).filter(|value| !value.trim().is_empty())?;
         Some((self.setting.as_deref().unwrap_or(name), value))
     }
@@ -228,7 +230,8 @@ impl HostSetting {
         config: &Value,
         variables: Variables<'_>,
     ) -> Result<Vec<Named>, SettingError> {
-        let (port, found) = (self.configured_port(config)?, self.values(config)?);
+        let port = self.configured_port(config)?;
+        let found = self.values(config)?;
         if found.len() > MAX_HOSTS {
             return Err(self.invalid(format!("it lists more than {MAX_HOSTS} hosts")));
         }
@@ -236,7 +239,11 @@ impl HostSetting {
         let mut texts = texts.ok_or_else(|| self.invalid("it is not a string"))?;
         let variable = self.variable_in_use(config, variables);
         texts.extend(variable.as_ref().map(|(_, value)| value.as_str()));
-        let default = self.default.as_deref().filter(|_| texts.is_empty());
+        let default = if texts.is_empty() {
+            self.default.as_deref()
+        } else {
+            None
+        };
         let pin = |text: &str| {
             let (scheme, host) = self
                 .parse(text, port)
@@ -253,9 +260,10 @@ impl HostSetting {
                 plain_http: is_plain && terms.has_credential() && !terms.tcp,
                 ..terms.clone()
             });
-            pin.address()
-                .map_or(Ok(()), |address| pin.check_address(address, true))
-                .map_err(|denial| self.invalid(denial.to_string()))?;
+            if let Some(address) = pin.address() {
+                pin.check_address(address, true)
+                    .map_err(|denial| self.invalid(denial.to_string()))?;
+            }
             pin.check_terms().map_err(|reason| self.invalid(reason))?;
             Ok(Named { pin, is_https })
         };
@@ -297,7 +305,8 @@ impl fmt::Display for HostSetting {
             .env
             .iter()
             .map(|name| format!("the environment variable {name}"));
-        f.write_str(&Vec::from_iter(setting.chain(variable)).join(" or "))
+        let sources: Vec<_> = setting.chain(variable).collect();
+        f.write_str(&sources.join(" or "))
     }
 }
 
@@ -385,7 +394,8 @@ impl Grants {
         config: &Value,
         variables: Variables<'_>,
     ) -> Result<Grants, SettingError> {
-        let (mut grants, pins) = (self.clone(), self.named_by(config, variables)?);
+        let mut grants = self.clone();
+        let pins = self.named_by(config, variables)?;
         let explicit = self
             .net
             .iter()

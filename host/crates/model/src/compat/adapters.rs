@@ -166,16 +166,15 @@ pub struct AsSpecification<C> {
 impl<C: Conversation> AsSpecification<C> {
     /// Wraps a conversation that has no outputs and works the same for every purpose.
     pub fn new(conversation: C, settings: Settings) -> Self {
-        let (purpose, prepared, actions, triggers) = Default::default();
         Self {
             conversation,
             settings,
-            purpose,
+            purpose: Purpose::default(),
             set_purpose: |_, _| Ok(()),
             not_concrete: |_| Vec::new(),
-            prepared,
-            actions,
-            triggers,
+            prepared: None,
+            actions: Vec::new(),
+            triggers: Vec::new(),
         }
     }
 

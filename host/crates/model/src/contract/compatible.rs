@@ -50,9 +50,11 @@ fn object(
     if planned.is_unknown() {
         return;
     }
-    let (mut planned_members, mut actual_members) = (planned.members(), actual.members());
+    let mut planned_members = planned.members();
+    let mut actual_members = actual.members();
     for (name, attribute) in shape.attributes() {
-        let (planned, actual) = (planned_members.next(name), actual_members.next(name));
+        let planned = planned_members.next(name);
+        let actual = actual_members.next(name);
         if attribute.write_only || planned == actual {
             continue;
         }
@@ -82,7 +84,8 @@ fn object(
     }
     for (name, block) in shape.blocks() {
         let path = path.then(PathStep::Attribute(name.clone()));
-        let (planned, actual) = (planned.attribute(name), actual.attribute(name));
+        let planned = planned.attribute(name);
+        let actual = actual.attribute(name);
         let is_collection = !matches!(block.nesting, Nesting::Single | Nesting::Group);
         let is_unspecified =
             is_collection && (planned.is_null() || actual.is_null() || actual.is_unknown());
@@ -211,10 +214,8 @@ fn value(kind: &Type, planned: &Value, actual: &Value, path: &Path, problems: &m
         }
         (Type::Object(kinds), Value::Map(planned), Value::Map(actual)) => {
             for (name, kind) in kinds {
-                let (planned, actual) = (
-                    planned.get(name).unwrap_or(&Value::Null),
-                    actual.get(name).unwrap_or(&Value::Null),
-                );
+                let planned = planned.get(name).unwrap_or(&Value::Null);
+                let actual = actual.get(name).unwrap_or(&Value::Null);
                 value(
                     kind,
                     planned,

@@ -24,7 +24,8 @@ pub fn placeholder(shape: Shape<'_>, config: &Value) -> Value {
 }
 
 fn merge(shape: Shape<'_>, prior: &Value, config: &Value) -> Value {
-    let (mut recorded, mut configured) = (prior.parts(), config.parts());
+    let mut recorded = prior.parts();
+    let mut configured = config.parts();
     let attributes = shape.attributes().map(|(name, attribute)| {
         let value = merge_attribute(attribute, recorded.next(name), configured.next(name));
         (name.clone(), value)
@@ -146,7 +147,8 @@ fn could_come_from(shape: Shape<'_>, prior: &Value, config: &Value) -> bool {
         return false;
     }
     let attributes = shape.attributes().all(|(name, attribute)| {
-        let (prior, config) = (prior.attribute(name), config.attribute(name));
+        let prior = prior.attribute(name);
+        let config = config.attribute(name);
         prior == config
             || attribute.computed && config.is_null()
             || match &attribute.kind {
@@ -158,7 +160,8 @@ fn could_come_from(shape: Shape<'_>, prior: &Value, config: &Value) -> bool {
     });
     attributes
         && shape.blocks().all(|(name, nested)| {
-            let (prior, config) = (prior.attribute(name), config.attribute(name));
+            let prior = prior.attribute(name);
+            let config = config.attribute(name);
             prior == config
                 || nested_could_come_from(nested.nesting, (&nested.block).into(), prior, config)
         })

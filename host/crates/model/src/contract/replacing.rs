@@ -29,14 +29,13 @@ pub fn requires_replace(
             .cloned()
             .collect();
         let path = Path(steps);
-        let (before, after) = (prior.get(&path), planned.get(&path));
+        let before = prior.get(&path);
+        let after = planned.get(&path);
         if before.is_none() && after.is_none() && !leads_into_schema(shape, &path) {
             return Err(path);
         }
-        let (before, after) = (
-            before.unwrap_or(&Value::Null),
-            after.unwrap_or(&Value::Null),
-        );
+        let before = before.unwrap_or(&Value::Null);
+        let after = after.unwrap_or(&Value::Null);
         if before != after
             || !before.is_wholly_known()
             || !after.is_wholly_known()

@@ -64,9 +64,11 @@ impl Check<'_> {
         planned: &Value,
         path: &Path,
     ) {
-        let (mut configured, mut members) = (config.members(), planned.members());
+        let mut configured = config.members();
+        let mut members = planned.members();
         for (name, attribute) in shape.attributes() {
-            let (config, planned) = (configured.next(name), members.next(name));
+            let config = configured.next(name);
+            let planned = members.next(name);
             if planned == config && (planned.is_null() || !attribute.write_only) {
                 continue;
             }
@@ -104,33 +106,39 @@ impl Check<'_> {
             if !planned.is_null() {
                 self.problem(path, "a write-only attribute must be null in a plan");
             }
-        } else if is_computed_only || attribute.computed && config.is_null() {
-        } else if let (AttributeKind::Nested(nesting, attributes), false) =
-            (&attribute.kind, config.is_null())
+            return;
+        }
+
+        // The provider chooses the value of a computed attribute that the user cannot or does not set.
+        if is_computed_only || (attribute.computed && config.is_null()) {
+            return;
+        }
+
+        if let AttributeKind::Nested(nesting, attributes) = &attribute.kind
+            && !config.is_null()
         {
             self.nested(*nesting, attributes.into(), prior, config, planned, path);
-        } else {
-            let message = match (config, attribute.sensitive) {
-                (Value::Null, true) => {
-                    "it is not configured, but planned with a value (sensitive)".to_owned()
-                }
-                (_, true) => {
-                    "the planned value differs from the configured one (sensitive)".to_owned()
-                }
-                (Value::Null, false) => {
-                    format!("it is not configured, but planned as {}", brief(planned))
-                }
-                (config, false) => {
-                    format!(
-                        "the planned value {} is neither the configured {} nor the recorded {}",
-                        brief(planned),
-                        brief(config),
-                        brief(prior)
-                    )
-                }
-            };
-            self.problem(path, message);
+            return;
         }
+
+        let message = match (config, attribute.sensitive) {
+            (Value::Null, true) => {
+                "it is not configured, but planned with a value (sensitive)".to_owned()
+            }
+            (_, true) => "the planned value differs from the configured one (sensitive)".to_owned(),
+            (Value::Null, false) => {
+                format!("it is not configured, but planned as {}", brief(planned))
+            }
+            (config, false) => {
+                format!(
+                    "the planned value {} is neither the configured {} nor the recorded {}",
+                    brief(planned),
+                    brief(config),
+                    brief(prior)
+                )
+            }
+        };
+        self.problem(path, message);
     }
 
     fn nested(

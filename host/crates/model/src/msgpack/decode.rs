@@ -345,7 +345,9 @@ impl<'a> Reader<'a> {
     fn unknown(&mut self, length: usize) -> Result<Value, CodecError> {
         let [kind] = self.array::<1>()?;
         let refined = i8::from_be_bytes([kind]) == REFINED_UNKNOWN;
-        if length > if refined { MAX_REFINEMENTS } else { 1 } {
+
+        let max_length = if refined { MAX_REFINEMENTS } else { 1 };
+        if length > max_length {
             return Err(CodecError::new(format!(
                 "an unknown extension type {kind} of {length} bytes"
             )));

@@ -35,7 +35,10 @@ pub fn pattern_steps(pattern: &str) -> Option<Vec<&str>> {
                 .map(|(index, after)| (index.trim_matches('"'), after))?,
             _ => rest.split_at(rest.find(['.', '[']).unwrap_or(rest.len())),
         };
-        steps.push(Some(step).filter(|step| !step.is_empty())?);
+        if step.is_empty() {
+            return None;
+        }
+        steps.push(step);
         if after.is_empty() {
             return Some(steps);
         }
@@ -74,17 +77,12 @@ fn descend<'v>(path: Path, value: &'v Value, steps: &[&str], found: &mut Vec<(Pa
                 PathStep::Key
             };
             for (name, value) in entries.iter() {
-                let after_dots = || {
-                    name.split('.').try_fold(steps, |steps, part| {
-                        steps
-                            .get(1..)
-                            .filter(|_| steps.first().is_some_and(|step| *step == part))
-                    })
+                let remaining = if *step == "*" || step.eq_ignore_ascii_case(name) {
+                    Some(rest)
+                } else {
+                    after_dotted_name(steps, name)
                 };
-                if let Some(rest) = (*step == "*" || step.eq_ignore_ascii_case(name))
-                    .then_some(rest)
-                    .or_else(after_dots)
-                {
+                if let Some(rest) = remaining {
                     descend(path.then(field(name.clone())), value, rest, found);
                 }
             }
@@ -95,13 +93,25 @@ fn descend<'v>(path: Path, value: &'v Value, steps: &[&str], found: &mut Vec<(Pa
             } else {
                 steps
             };
-            (0..).zip(elements).for_each(|(index, value)| {
-                descend(path.then(PathStep::Index(index)), value, rest, found)
-            });
+            for (index, value) in (0..).zip(elements) {
+                descend(path.then(PathStep::Index(index)), value, rest, found);
+            }
         }
         _ if steps.iter().all(|step| *step == "*") => found.push((path, value)),
         _ => {}
     }
+}
+
+/// The steps that remain if the first ones spell a key with dots, as `tls` and `key` do `tls.key`.
+fn after_dotted_name<'s, 'p>(mut steps: &'s [&'p str], name: &str) -> Option<&'s [&'p str]> {
+    for part in name.split('.') {
+        let (first, rest) = steps.split_first()?;
+        if *first != part {
+            return None;
+        }
+        steps = rest;
+    }
+    Some(steps)
 }
 
 impl SensitiveRule {
