@@ -23,7 +23,8 @@ pub enum Segment {
 }
 
 impl Segment {
-    /// The sort key.
+    /// The sort key: a rank (indexes, then quoted labels, then identifiers and hidden fields),
+    /// followed by the index, the name and the package.
     fn key(&self) -> (u8, u64, &str, Option<&str>) {
         match self {
             Segment::Index(index) => (0, *index, "", None),
@@ -156,11 +157,12 @@ impl Address {
     }
 }
 
-/// Whether a string consists only of ASCII identifiers and indexes, and so is already canonical.
-/// Most are, and need no parsing.
+/// Whether a string consists only of ASCII identifiers and indexes, and so is already a canonical
+/// address. Most addresses do, and need no parsing.
 fn is_plain(mut rest: &[u8]) -> bool {
     let mut segments = 0;
     loop {
+        // Each round takes one identifier, the indexes after it, and a dot.
         let length = rest
             .iter()
             .take_while(|b| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'$'))
@@ -172,6 +174,8 @@ fn is_plain(mut rest: &[u8]) -> bool {
             _ => return false,
         }
         segments += 1;
+
+        // An index has no leading zero, and with at most 18 digits it cannot overflow.
         while let [b'[', tail @ ..] = rest {
             let digits = tail.iter().take_while(|b| b.is_ascii_digit()).count();
             match tail.split_at_checked(digits) {
@@ -181,6 +185,7 @@ fn is_plain(mut rest: &[u8]) -> bool {
             }
             segments += 1;
         }
+
         match rest {
             [] => return segments <= MAX_SEGMENTS,
             [b'.', tail @ ..] => rest = tail,
@@ -232,6 +237,7 @@ fn written_key(segment: &str) -> (u8, usize, Cow<'_, str>, Option<&str>) {
     }
 }
 
+/// Splits the text of an address into its segments. The error says what is wrong.
 fn parse(text: &str) -> Result<Vec<Segment>, &'static str> {
     let mut segments = Vec::new();
     let mut rest = text;
@@ -254,6 +260,7 @@ fn parse(text: &str) -> Result<Vec<Segment>, &'static str> {
             rest = after;
             continue;
         }
+
         if !segments.is_empty() {
             rest = rest
                 .strip_prefix('.')
@@ -266,6 +273,8 @@ fn parse(text: &str) -> Result<Vec<Segment>, &'static str> {
     Ok(segments)
 }
 
+/// Parses the quoted label, identifier or hidden field at the start of `rest`, and returns it with
+/// the text that follows.
 fn parse_label(rest: &str) -> Result<(Segment, &str), &'static str> {
     if let Some(quoted) = rest.strip_prefix('"') {
         let (name, after) = unquote(quoted)?;
@@ -298,6 +307,8 @@ fn parse_label(rest: &str) -> Result<(Segment, &str), &'static str> {
     Err("a label that is not an identifier must be in double quotes")
 }
 
+/// Decodes a quoted label, given the text after its opening quote. Returns the label and the text
+/// after its closing quote.
 fn unquote(quoted: &str) -> Result<(String, &str), &'static str> {
     let mut name = String::new();
     let mut chars = quoted.char_indices();

@@ -41,6 +41,7 @@ pub struct CodecError {
     pub problem: String,
 }
 
+/// The start of an error's message: the path and a colon, or nothing for the whole value.
 fn place(path: &Path) -> String {
     if path.steps().is_empty() {
         String::new()

@@ -188,7 +188,7 @@ impl ReasonChain {
         self.steps.len()
     }
 
-    /// Whether it has no step.
+    /// Whether the chain has no step.
     pub fn is_empty(&self) -> bool {
         self.steps.is_empty()
     }

@@ -75,17 +75,18 @@ impl PartialEq for Junction {
 impl Eq for Junction {}
 
 impl Junction {
-    /// Its id.
+    /// The hash that identifies this junction.
     pub fn id(&self) -> JunctionId {
         self.id
     }
 
-    /// The two sets that it consists of.
+    /// The two sets that this junction consists of.
     pub fn halves(&self) -> &[Dependencies; 2] {
         &self.halves
     }
 }
 
+/// The first 16 bytes of a hash.
 fn short(hasher: &blake3::Hasher) -> [u8; 16] {
     let mut short = [0; 16];
     hasher.finalize_xof().fill(&mut short);
@@ -102,11 +103,13 @@ fn place(address: &Address) -> u64 {
     u64::from_be_bytes(hash)
 }
 
-/// The half that a hash belongs to at a depth.
+/// The half, 0 or 1, that an address with the hash `place` belongs to at a depth. That is the
+/// hash's bit at this depth, counted from the most significant one.
 fn side(place: u64, depth: u32) -> usize {
     (place >> (BITS - 1 - depth.min(BITS - 1)) & 1) as usize
 }
 
+/// Whether a list that is sorted as strings has an address.
 fn is_in(addresses: &[Address], address: &Address) -> bool {
     addresses
         .binary_search_by(|other| other.as_str().cmp(address.as_str()))
@@ -137,6 +140,7 @@ impl Dependencies {
         )
     }
 
+    /// Like [`Self::of`], for addresses whose hashes are already computed.
     fn of_placed(addresses: Vec<(u64, Address)>, depth: u32) -> Self {
         if addresses.len() <= FEW || depth >= BITS {
             return Self(Set::Few(
@@ -177,7 +181,8 @@ impl Dependencies {
             .union(&addresses.into_iter().collect())
     }
 
-    /// Joins two halves.
+    /// The set that consists of two halves. It is a plain list if they are small enough together,
+    /// and otherwise a junction whose id is a hash of both.
     pub fn joined(halves: [Self; 2]) -> Self {
         let length = halves.iter().map(Self::len).sum();
         if let [Self(Set::Few(one)), Self(Set::Few(other))] = &halves
@@ -187,6 +192,7 @@ impl Dependencies {
             addresses.sort_unstable_by(|a, b| a.as_str().cmp(b.as_str()));
             return Self(Set::Few(addresses.into()));
         }
+
         let mut hasher = blake3::Hasher::new();
         for half in &halves {
             match &half.0 {
@@ -210,6 +216,8 @@ impl Dependencies {
         })))
     }
 
+    /// The two halves of this set, which is at `depth` in the tree. A plain list is split for the
+    /// purpose.
     fn halves(&self, depth: u32) -> [Self; 2] {
         match &self.0 {
             Set::Many(junction) => junction.halves.clone(),
@@ -217,7 +225,7 @@ impl Dependencies {
         }
     }
 
-    /// Its representation.
+    /// How the set is represented: as a plain list or as a junction.
     pub fn parts(&self) -> Parts<'_> {
         match &self.0 {
             Set::Few(addresses) => Parts::Addresses(addresses),
@@ -233,12 +241,12 @@ impl Dependencies {
         }
     }
 
-    /// Whether it is empty.
+    /// Whether the set is empty.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// Whether it contains an address.
+    /// Whether the set contains an address.
     pub fn contains(&self, address: &Address) -> bool {
         let mut at = self;
         let mut place = None;
@@ -262,6 +270,8 @@ impl Dependencies {
         self.union_at(other, 0)
     }
 
+    /// The union of two sets that are at the same position in the tree, `depth` levels below its
+    /// root.
     fn union_at(&self, other: &Self, depth: u32) -> Self {
         if other.is_empty() || self == other {
             return self.clone();
@@ -281,6 +291,7 @@ impl Dependencies {
             addresses.sort_unstable_by(|a, b| a.as_str().cmp(b.as_str()));
             return Self::of(addresses, depth);
         }
+
         let (Set::Many(one), Set::Many(two)) = (&self.0, &other.0) else {
             return self.union_of_halves(other, depth);
         };
@@ -298,6 +309,7 @@ impl Dependencies {
         union
     }
 
+    /// The union of two sets at `depth`, computed half by half.
     fn union_of_halves(&self, other: &Self, depth: u32) -> Self {
         let ([left, right], [other_left, other_right]) = (self.halves(depth), other.halves(depth));
         let halves = [
@@ -323,6 +335,7 @@ impl Dependencies {
         }
     }
 
+    /// Removes an address with the hash `place` from this set, which is at `depth` in the tree.
     fn without_at(&self, address: &Address, place: u64, depth: u32) -> Self {
         match &self.0 {
             Set::Few(addresses) => Self(Set::Few(
@@ -360,6 +373,8 @@ impl Dependencies {
         found
     }
 
+    /// Adds to `found` the addresses of this set that `other` lacks. Both sets are at the same
+    /// position in the tree, at `depth`.
     fn difference_at(&self, other: &Self, depth: u32, found: &mut Vec<Address>) {
         if self == other || self.is_empty() {
             return;

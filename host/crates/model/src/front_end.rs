@@ -101,7 +101,7 @@ pub enum Event {
     ReplaceTrigger(ReplaceTrigger),
     /// A group that has a `$from`.
     Group(Group),
-    /// More about a body. It comes directly before that.
+    /// More about a body. It comes directly before the event for that body.
     Relations(Box<Relations>),
     /// What holds for many addresses, whether or not they have a body. It comes before those
     /// bodies.
@@ -243,7 +243,7 @@ pub struct Batch {
 }
 
 impl Batch {
-    /// See the fields.
+    /// A batch of events. See [`Batch::more`] and [`Batch::done`] for the two flags.
     pub fn new(events: Vec<Event>, more: bool, done: bool) -> Self {
         Self { events, more, done }
     }
@@ -284,9 +284,9 @@ pub trait Conversation: Send {
         self.answer(question, answer);
     }
 
-    /// Called when the engine can answer nothing more. If a body is held back by code that waits for
-    /// one of those answers, but is unlikely to change it, it is emitted after all. Returns whether
-    /// [`Conversation::advance`] may have something new.
+    /// Called when the engine can answer nothing more. If a body is held back by code that waits
+    /// for one of those answers, but is unlikely to change it, it is emitted after all. Returns
+    /// whether [`Conversation::advance`] may have something new.
     #[doc(hidden)]
     fn resolve_false_cycles(&mut self, _needs: Needs) -> bool {
         false
@@ -346,15 +346,15 @@ pub trait Locator {
         false
     }
 
-    /// The resources whose attributes loops and conditions have read, as far as the purpose depends on
-    /// them. A condition that is false leaves no other trace of that.
+    /// The resources whose attributes loops and conditions have read, as far as the purpose depends
+    /// on them. A condition that is false leaves no other trace of that.
     #[doc(hidden)]
     fn deciding_inputs(&self) -> Vec<Address> {
         Vec::new()
     }
 
-    /// The error for deleting an object that code which was not evaluated might declare or protect. The
-    /// answer is reliable only once the conversation has ended.
+    /// The error for deleting an object that code which was not evaluated might declare or protect.
+    /// The answer is reliable only once the conversation has ended.
     #[doc(hidden)]
     fn refuse_deletion(&self, _address: &Address) -> Option<Diagnostic> {
         None
@@ -365,8 +365,8 @@ pub trait Locator {
         Vec::new()
     }
 
-    /// Errors about incomplete code that might declare or change resources. A plan reports them, but
-    /// [`Demand::Nothing`] skips them.
+    /// Errors about incomplete code that might declare or change resources. A plan reports them,
+    /// but [`Demand::Nothing`] skips them.
     fn incomplete_resources(&self) -> Vec<Diagnostic> {
         Vec::new()
     }

@@ -57,7 +57,9 @@ pub fn parse(text: &[u8]) -> serde_json::Result<Json> {
     parse_at(text, 0, 0).or_else(|error| parse_at(text, 0, 2).map_err(|_| error))
 }
 
-/// Takes at least the outermost `split` levels apart before serde_json builds a tree.
+/// Parses JSON that is `depth` levels down in a document. Objects and arrays are taken apart here,
+/// instead of by serde_json, if they may hold one of its markers or are among the outermost `split`
+/// levels.
 fn parse_at(text: &str, depth: usize, split: usize) -> serde_json::Result<Json> {
     if depth > 2 * MAX_DEPTH {
         return Err(serde::de::Error::custom("nested too deeply"));
@@ -87,6 +89,7 @@ fn parse_at(text: &str, depth: usize, split: usize) -> serde_json::Result<Json> 
     }
 }
 
+/// Appends the JSON of a value of the type `kind`, which is nested `depth` levels deep.
 fn put(out: &mut Vec<u8>, value: &Value, kind: &Type, depth: usize) -> Result<(), CodecError> {
     check_depth(depth)?;
     match (value, kind) {
@@ -140,6 +143,7 @@ fn put_json(out: &mut Vec<u8>, value: &(impl serde::Serialize + ?Sized)) -> Resu
     serde_json::to_writer(out, value).map_err(|error| CodecError::new(error.to_string()))
 }
 
+/// Appends a JSON array of values, each with its own type.
 fn put_elements<'a>(
     out: &mut Vec<u8>,
     elements: impl Iterator<Item = (&'a Value, &'a Type)>,
@@ -156,6 +160,7 @@ fn put_elements<'a>(
     Ok(())
 }
 
+/// Appends one member to the JSON object that `out` ends in, after a comma unless it is the first.
 fn put_entry(
     out: &mut Vec<u8>,
     name: &Name,
@@ -171,6 +176,7 @@ fn put_entry(
     put(out, value, kind, depth + 1)
 }
 
+/// Decodes JSON that is nested `depth` levels deep as a value of the type `kind`.
 fn decode_at(json: &Json, kind: &Type, depth: usize) -> Result<Value, CodecError> {
     check_depth(depth)?;
     match (json, kind) {
@@ -221,6 +227,7 @@ fn decode_at(json: &Json, kind: &Type, depth: usize) -> Result<Value, CodecError
     }
 }
 
+/// Decodes the elements of an array. `kind` gives the type for each index.
 fn decode_elements<'a>(
     elements: &[Json],
     kind: impl Fn(usize) -> &'a Type,
@@ -233,6 +240,8 @@ fn decode_elements<'a>(
     elements.collect()
 }
 
+/// Decodes a JSON object with the attribute types `kinds`. A missing attribute is null, and an
+/// extra one is an error.
 fn decode_object(
     entries: &Map<String, Json>,
     kinds: &BTreeMap<Name, Type>,
@@ -258,6 +267,7 @@ fn decode_object(
     Ok(Value::Map(attributes.collect::<Result<_, _>>()?))
 }
 
+/// Decodes a dynamic value, which is written as `{"value": …, "type": …}`.
 fn decode_dynamic(json: &Json, depth: usize) -> Result<Value, CodecError> {
     let wrapped = json
         .as_object()

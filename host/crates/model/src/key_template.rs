@@ -72,6 +72,7 @@ impl KeyTemplate {
         relations.iter().map(parse).collect()
     }
 
+    /// Parses one template. The error completes a sentence about the template.
     fn parse(relation: Relation, text: &str) -> Result<Self, String> {
         let mut pieces = text.split('{');
         let mut template = Self {
@@ -85,6 +86,8 @@ impl KeyTemplate {
                 "has more than {LONGEST_TEMPLATE} bytes or {MOST_PLACEHOLDERS} placeholders"
             ));
         }
+
+        // Each piece is a placeholder without its opening brace, and the text that follows it.
         for piece in pieces {
             let (inner, rest) = piece.split_once('}').ok_or("lacks a closing brace")?;
             let (path, form) = split_form(inner)?;
@@ -125,6 +128,8 @@ impl KeyTemplate {
             .find(|name| !block.attributes.contains_key(*name) && !block.blocks.contains_key(*name))
     }
 
+    /// The keys that this template yields for an object: at most one, or one for each element if it
+    /// goes through a collection.
     pub fn expand(&self, object: &Value) -> Expansion {
         let collection = self.collection.as_ref().map(|path| follow(object, path));
         let elements: Cow<'_, [Value]> = match collection {
@@ -153,6 +158,8 @@ impl KeyTemplate {
         expansion
     }
 
+    /// Fills in the placeholders from an object and one element of its collection. If a placeholder
+    /// shows that the template does not apply, that takes precedence over an unknown value.
     fn key(&self, object: &Value, element: &Value) -> Result<String, NoKey> {
         let mut key = self.prefix.clone();
         let mut is_known = true;
@@ -195,6 +202,7 @@ impl Form {
     }
 }
 
+/// Splits the text between a placeholder's braces into its path and its filter or condition.
 fn split_form(placeholder: &str) -> Result<(&str, Form), String> {
     if let Some((path, value)) = placeholder.split_once('=') {
         return Ok(match path.strip_suffix('!') {
@@ -211,6 +219,7 @@ fn split_form(placeholder: &str) -> Result<(&str, Form), String> {
     }
 }
 
+/// Splits a path at its dots. A backslash before a dot makes the dot part of a name.
 fn steps(path: &str) -> Result<Vec<String>, String> {
     let mut steps: Vec<String> = Vec::new();
     for piece in path.split('.') {
@@ -226,7 +235,8 @@ fn steps(path: &str) -> Result<Vec<String>, String> {
     Ok(steps)
 }
 
-/// The value at a path, which is unknown if anything on the way is.
+/// The value at a path, which is unknown if anything on the way is. A list with one element counts
+/// as that element.
 fn follow<'v>(start: &'v Value, path: &[String]) -> &'v Value {
     path.iter().fold(start, |value, name| {
         let value = match value.as_list() {

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+/// Whether a regular field's label can be written without quotes. One that starts with `_` cannot,
+/// because it would name a hidden field.
 pub(crate) fn is_identifier(text: &str) -> bool {
     let mut chars = text.chars();
     let body = |c: char| c == '_' || c == '$' || c.is_alphanumeric();

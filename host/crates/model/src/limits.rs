@@ -80,12 +80,12 @@ impl Limit {
         Limit::RequestRate,
     ];
 
-    /// Its name in messages and in the documentation.
+    /// The limit's name in messages and in the documentation.
     pub fn name(self) -> &'static str {
         self.row().name
     }
 
-    /// The environment variable that sets it.
+    /// The environment variable that sets the limit.
     pub fn variable(self) -> String {
         format!(
             "PRAVO_LIMIT_{}",
@@ -93,7 +93,7 @@ impl Limit {
         )
     }
 
-    /// Its name, unit, default (in milliseconds for durations) and maximum.
+    /// The limit's name, unit, default and maximum.
     fn row(self) -> LimitDefinition {
         const MIB: u64 = 1 << 20;
         let (name, unit, default, maximum) = match self {
@@ -241,6 +241,7 @@ impl Limits {
     }
 }
 
+/// Parses the value of a limit's variable, with an optional unit. The error says what is expected.
 fn parse(limit: Limit, text: &str) -> Result<u64, String> {
     let LimitDefinition { unit, maximum, .. } = limit.row();
     let units: &[(&str, u64)] = match unit {
@@ -253,6 +254,7 @@ fn parse(limit: Limit, text: &str) -> Result<u64, String> {
         Unit::Seconds => &[("ms", 1), ("s", 1_000), ("m", 60_000), ("", 1_000)],
         Unit::Count => &[("", 1)],
     };
+
     let text = text.trim();
     let value = units.iter().find_map(|(suffix, factor)| {
         let digits = text.strip_suffix(suffix)?.trim_end();

@@ -58,7 +58,8 @@ pub struct Servers {
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LocationOverride {
-    /// The attribute of the same name says where an object is. The provider only supplies its default.
+    /// The attribute of the same name says where an object is. The provider only supplies its
+    /// default.
     Attribute(&'static str),
     /// The objects are the same whatever its value is, as IAM's roles are in every region.
     Global(&'static str),

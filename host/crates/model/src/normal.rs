@@ -139,6 +139,7 @@ pub fn respell_path(path: Path, objects: &[&Value]) -> Path {
         })
 }
 
+/// Like [`respell`], for the elements of a list, tuple or set.
 fn respell_elements(elements: Vec<Value>, kind: &Type, sent: &[&Value]) -> Value {
     let lists = sent.iter().filter_map(|value| value.as_list());
     if let Type::Set(element_type) = kind {

@@ -103,7 +103,8 @@ impl Number {
         }
     }
 
-    /// How many decimal places or trailing zeros it has, unless it fits `i64`.
+    /// How many decimal places or trailing zeros the number has. It is 0 for a number that fits
+    /// `i64`.
     pub(crate) fn places(&self) -> usize {
         match &self.unpadded().0 {
             Form::Decimal(decimal) => {
@@ -114,7 +115,7 @@ impl Number {
         }
     }
 
-    /// Whether it is an integer of any size.
+    /// Whether the number is an integer of any size.
     pub fn is_integer(&self) -> bool {
         match &self.0 {
             Form::Integer(_) => true,

@@ -30,7 +30,7 @@ pub enum Action {
 }
 
 impl Action {
-    /// Whether it is a replacement.
+    /// Whether the action replaces the object, in either order.
     pub fn is_replace(self) -> bool {
         matches!(self, Action::DeleteThenCreate | Action::CreateThenDelete)
     }

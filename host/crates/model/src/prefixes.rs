@@ -13,7 +13,7 @@ pub struct Prefixes(HashSet<Box<str>>);
 pub struct Grouped<'p, T>(HashMap<&'p str, Vec<T>>);
 
 impl Prefixes {
-    /// Whether one of them contains an address.
+    /// Whether one of the prefixes contains an address.
     pub fn cover(&self, address: &Address) -> bool {
         self.around(address).next().is_some()
     }
@@ -35,11 +35,12 @@ impl Prefixes {
         Grouped(groups)
     }
 
-    /// Finds out which of them contain one of some addresses.
+    /// Finds out which prefixes contain at least one of the addresses.
     pub fn matched<'a>(&self, addresses: impl IntoIterator<Item = &'a Address>) -> Grouped<'_, ()> {
         self.group(addresses.into_iter().map(|address| (address, ())))
     }
 
+    /// The prefixes that contain an address, outermost first.
     fn around(&self, address: &Address) -> impl Iterator<Item = &str> {
         let text = address.as_str();
         let ancestors = text

@@ -168,8 +168,8 @@ pub enum KeySource {
 
 /// What the settings of a provider mean for its objects. Any that is not listed may change them.
 ///
-/// Each list has attributes, blocks and selectors, separated by spaces. A name that ends in `*` is a
-/// prefix.
+/// Each list has attributes, blocks and selectors, separated by spaces. A name that ends in `*` is
+/// a prefix.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SettingClasses {
@@ -202,6 +202,7 @@ impl SettingClasses {
     }
 }
 
+/// Whether a list of names, separated by spaces, has `name`. An entry that ends in `*` is a prefix.
 fn is_listed(list: &str, name: &str) -> bool {
     list.split_whitespace().any(|entry| {
         entry

@@ -90,7 +90,7 @@ impl Trigger {
         Self::AfterUpdate,
     ];
 
-    /// Its field in `$lifecycle`.
+    /// The name of the trigger's field in `$lifecycle`.
     pub fn name(self) -> &'static str {
         match self {
             Self::BeforeCreate => "before_create",

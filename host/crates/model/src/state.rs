@@ -329,8 +329,8 @@ pub trait StateView: Send + Sync {
     fn is_encrypted(&self) -> bool {
         false
     }
-    /// Whether the last transaction exists only in this view. It has the changes in a synced Terraform
-    /// state, which the next run that takes the lock will store.
+    /// Whether the last transaction exists only in this view. It has the changes in a synced
+    /// Terraform state, which the next run that takes the lock will store.
     #[doc(hidden)]
     fn is_provisional(&self) -> bool {
         false
@@ -457,7 +457,8 @@ pub trait StateStore: Send + Sync {
 pub trait StateLock: Send {
     /// Begins a transaction, which keeps the lock. Creates the file (mode 0600) if there is none.
     fn write(self: Box<Self>) -> Result<Box<dyn StateWriter>, StateError>;
-    /// Gives the transaction another name in the history than that of the command which took the lock.
+    /// Gives the transaction another name in the history than that of the command which took the
+    /// lock.
     #[doc(hidden)]
     fn rename(&mut self, _command: &str) {}
 }

@@ -27,6 +27,8 @@ pub fn one_line(text: &str, limit: usize) -> String {
     escape(text.trim_end(), limit, |_| false)
 }
 
+/// Escapes the control and direction characters that `keep` does not accept. Once the result has
+/// `limit` bytes, the rest is replaced with a mark.
 fn escape(text: &str, limit: usize, keep: impl Fn(char) -> bool) -> String {
     let mut shown = String::with_capacity(text.len().min(limit));
     for c in text.chars() {

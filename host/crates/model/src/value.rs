@@ -57,12 +57,13 @@ impl Value {
         )
     }
 
-    /// Whether it is null.
+    /// Whether the value is null.
     pub fn is_null(&self) -> bool {
         matches!(self, Value::Null)
     }
 
-    /// Whether it is null, empty, false or zero: what Terraform's old SDK stores for "not set".
+    /// Whether the value is null, empty, false or zero: what Terraform's old SDK stores for "not
+    /// set".
     pub fn is_zero(&self) -> bool {
         match self {
             Value::Null => true,
@@ -75,12 +76,12 @@ impl Value {
         }
     }
 
-    /// Whether it is unknown as a whole.
+    /// Whether the value is unknown as a whole.
     pub fn is_unknown(&self) -> bool {
         matches!(self, Value::Unknown)
     }
 
-    /// Whether nothing in it is unknown.
+    /// Whether no part of the value is unknown.
     pub fn is_wholly_known(&self) -> bool {
         match self {
             Value::Unknown => false,
@@ -130,8 +131,8 @@ impl Value {
             .unwrap_or(NULL)
     }
 
-    /// Its attributes, for a caller that visits all attributes of a type in order. They are null if
-    /// `self` is not an object.
+    /// A cursor over the object's attributes, for a caller that visits all attributes of a type in
+    /// order. They are null if `self` is not an object.
     pub fn members(&self) -> Members<'_> {
         let rest = self.as_map().map_or(&[][..], |entries| entries.as_slice());
         Members {

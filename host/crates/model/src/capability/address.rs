@@ -13,6 +13,7 @@ enum Scope {
     Forbidden,
 }
 
+/// Whether an IPv4 address is public, private or forbidden.
 fn scope_v4(address: Ipv4Addr) -> Scope {
     match address.octets() {
         [169, 254, ..]
@@ -30,6 +31,8 @@ fn scope_v4(address: Ipv4Addr) -> Scope {
     }
 }
 
+/// Whether an IPv6 address is public, private or forbidden. One that embeds an IPv4 address is
+/// judged by that address.
 fn scope_v6(address: Ipv6Addr) -> Scope {
     let embedded =
         |high: u16, low: u16| scope_v4(Ipv4Addr::from_bits(u32::from(high) << 16 | u32::from(low)));

@@ -12,11 +12,13 @@ use super::{Denial, Grants, Host, Terms};
 /// Messages are cut off, and a part of a grant is of no use.
 const MAX_ADVICE: usize = 2500;
 
-/// The field `net`, if it fits into a message.
+/// The text `$allow: net: […]` for these hosts, if it fits into a message.
 pub(super) fn whole_field(hosts: &BTreeSet<Host>) -> Option<String> {
     Some(format!("$allow: net: {}", to_cue(hosts))).filter(|text| text.len() <= MAX_ADVICE)
 }
 
+/// The end of a sentence that shows these hosts as `$allow`. Empty if they do not fit into a
+/// message.
 fn example(hosts: &BTreeSet<Host>) -> String {
     whole_field(hosts)
         .map(|field| format!(", as in {field}"))
@@ -55,8 +57,9 @@ pub fn to_cue(grant: &impl Serialize) -> String {
 
 #[doc(hidden)]
 impl Grants {
-    /// The entry of `$allow` that one of these grants comes from. There is none for a login that pravo
-    /// has added next to the operator's own credential.
+    /// The entry of `$allow` that `grant` comes from: its template if it has one, and otherwise the
+    /// grant without the login that pravo has added. `None` for a login that pravo has added next
+    /// to the operator's own credential.
     pub fn as_written(&self, grant: &Host) -> Option<Host> {
         let is_same_host = |other: &&Host| other.includes(grant) && grant.includes(other);
         let same_host = self.net.iter().filter(is_same_host);
@@ -71,6 +74,7 @@ impl Grants {
                 return None;
             }
         }
+
         // A login is for one port, which the setting may leave out.
         let has_login = grant.terms().provider_login().is_some();
         let template = same_host
@@ -84,7 +88,7 @@ impl Grants {
         Some(template.cloned().unwrap_or_else(|| grant.with_terms(terms)))
     }
 
-    /// The list `net` that gives these grants.
+    /// The list `net` that the operator would write in `$allow` to get these grants.
     pub fn written_hosts(&self) -> BTreeSet<Host> {
         self.net
             .iter()
@@ -99,7 +103,8 @@ impl Grants {
         format!("$allow: net: [{}]", entries.join(", "))
     }
 
-    /// The field `net` with other terms for a host that is granted already.
+    /// The text of the field `net` after `change` is applied to the terms for a host. `None` if no
+    /// grant includes the host.
     pub fn advice_changing(&self, host: &Host, change: impl Fn(&mut Terms)) -> Option<String> {
         let plain = |grant: &&Host| grant.includes(host) && grant.terms().tcp == host.terms().tcp;
         let mut hosts = self.written_hosts();
@@ -109,6 +114,8 @@ impl Grants {
             .filter(plain)
             .filter_map(|grant| self.as_written(grant))
             .collect();
+
+        // Wildcards are used only if no grant names the host exactly.
         let has_exact = matching.iter().any(|grant| !grant.is_wildcard());
         for grant in matching
             .iter()
@@ -142,8 +149,9 @@ impl Grants {
             .filter(move |grant| grant.is_template() && !in_use.contains(grant))
     }
 
-    /// How to make an unset template name a host. That is advised if one of the provider's
-    /// variables names the host, or if the template has a list that a second grant would lack.
+    /// Advice on how to make a template whose setting is unset name `host`. It is given if one of
+    /// the provider's `variables` names the host, or if the template has a list of requests that a
+    /// second grant would lack.
     fn advice_repairing(&self, host: &Host, variables: &[(&str, &str)]) -> Option<String> {
         let (setting, variable) = self
             .unset_templates()
@@ -157,10 +165,12 @@ impl Grants {
                 (variable.is_some() || template.lists_requests()).then_some((setting, variable))
             })
             .next()?;
+
         let source = match &variable {
             Some(name) => format!("take the host from {name}"),
             None => "set it, or make the host its default".to_owned(),
         };
+
         let repaired = setting.falling_back(variable, host);
         let repair = |grant: Host| {
             let mut terms = grant.terms().clone();
@@ -184,6 +194,7 @@ impl Grants {
         if let Err(denial) = self.check_no_list(host) {
             return denial.to_string();
         }
+
         let mut hosts = self.written_hosts();
         let bare = suggested_grant(host);
         // The host may be a listed service at another address, and get its login.
@@ -201,10 +212,13 @@ impl Grants {
 }
 
 impl Denial {
-    /// Its message for a provider that has these grants, and sees these variables with their values.
+    /// The message of this denial, with advice for a provider that has these grants and sees these
+    /// variables, given as names and values.
     #[doc(hidden)]
     pub fn explain(&self, grants: &Grants, variables: &[(&str, &str)]) -> String {
         let message = self.to_string();
+
+        // `field` is the text at which the message's own advice starts.
         let (field, advice) = match self {
             Self::NotGranted(host) => (
                 "allow it with",
@@ -239,6 +253,7 @@ impl Denial {
             }
             _ => return message,
         };
+
         // These messages end in the advice for a provider without other grants.
         match (message.split_once(field), advice) {
             (Some((reason, _)), Some(advice)) => format!("{reason}{advice}"),

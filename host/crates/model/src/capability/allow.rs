@@ -91,7 +91,7 @@ impl Allow {
         serde_json::to_string(self).unwrap_or_default()
     }
 
-    /// Takes the kinds of capability that this does not set from `other`.
+    /// Takes the kinds of capability that `self` does not set from `other`.
     #[doc(hidden)]
     #[must_use]
     pub fn or(self, other: Self) -> Self {
@@ -106,7 +106,7 @@ impl Allow {
         }
     }
 
-    /// Everything that it requests.
+    /// Everything that this `$allow` lists itself, without the manifest's needs.
     pub fn asked(&self) -> Capabilities {
         Capabilities {
             fs: self.fs.clone().unwrap_or_default(),
@@ -120,8 +120,8 @@ impl Allow {
         }
     }
 
-    /// What an instance of a component gets once it is approved: the manifest's needs, overridden by
-    /// this.
+    /// What an instance of a component gets once it is approved: the manifest's needs, with the
+    /// kinds that this `$allow` sets replaced.
     #[doc(hidden)]
     pub fn requested(&self, needs: &Needs) -> Capabilities {
         Capabilities {
@@ -137,8 +137,8 @@ impl Allow {
         }
     }
 
-    /// What an instance may do: the manifest's needs, overridden by this, and limited to what was
-    /// approved.
+    /// What an instance may do: the manifest's needs, overridden by this `$allow`, and limited to
+    /// what was approved.
     ///
     /// # Errors
     /// The capabilities that this requests but that were not approved.
@@ -147,6 +147,8 @@ impl Allow {
         if !beyond.is_empty() {
             return Err(beyond);
         }
+
+        // A template brings along the approved hosts that its setting has named.
         let mut wanted = self.requested(needs);
         let pins: Vec<_> = approved
             .net

@@ -40,7 +40,8 @@ const GLOBAL_REGION: &str = "us-east-1";
 /// Labels that name neither a service nor a region.
 const VARIANTS: [&str; 4] = ["dualstack", "fips", "global", "vpce"];
 
-/// The services whose FIPS endpoints are `fips.SERVICE`. Elsewhere, that could be a customer's name.
+/// The services whose FIPS endpoints are `fips.SERVICE`. Elsewhere, that could be a customer's
+/// name.
 const FIPS_FIRST: [&str; 3] = ["batch", "eks", "transcribe"];
 
 /// Labels that differ from the signing name of their service.
@@ -81,6 +82,7 @@ pub struct AwsScope {
 }
 
 impl AwsAccess {
+    /// Checks that the lists of services and regions are not empty, and hold only names or `*`.
     pub(super) fn check(&self) -> Result<(), String> {
         let is_valid = |names: &BTreeSet<String>| {
             !names.is_empty() && names.iter().all(|name| name == ANY || is_name(name))
@@ -95,7 +97,9 @@ impl AwsAccess {
         )
     }
 
-    /// The scope of a request to `host`. `authorization` is the header that the component has set.
+    /// The service and region to sign a request to `host` for, if they are granted. They come from
+    /// the placeholder in `authorization`, which the component has set, or else from the host's
+    /// name, or else from the grant if that names only one of each.
     pub(super) fn scope(
         &self,
         host: &Host,
@@ -121,6 +125,7 @@ impl AwsAccess {
                     ))
                 })?,
         };
+
         let lists =
             |names: &BTreeSet<String>, name: &str| names.contains(name) || names.contains(ANY);
         if lists(&self.services, &scope.service) && lists(&self.regions, &scope.region) {
@@ -133,6 +138,7 @@ impl AwsAccess {
     }
 }
 
+/// Whether a string has the syntax of a service's or a region's name.
 pub(super) fn is_name(name: &str) -> bool {
     (1..=63).contains(&name.len())
         && name
@@ -140,6 +146,7 @@ pub(super) fn is_name(name: &str) -> bool {
             .all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
 }
 
+/// The single name in a set. `None` if there are several, or if it is `*`.
 fn only(names: &BTreeSet<String>) -> Option<&str> {
     names
         .first()
@@ -170,7 +177,8 @@ impl AwsScope {
         S3_SERVICES.contains(&self.service.as_str())
     }
 
-    /// Checks a scope that a request has chosen against its host.
+    /// Returns this scope, which a request has chosen, unless `host` is an endpoint of AWS for
+    /// another service or region.
     pub(super) fn at(self, host: &Host) -> Result<Self, Denial> {
         if Endpoint::of(host.name()).is_none_or(|endpoint| endpoint.accepts(&self)) {
             return Ok(self);
@@ -210,6 +218,8 @@ pub(super) enum HostKind {
 }
 
 impl Signed {
+    /// Classifies the `host` of a request that is signed for `scope`. `grant` is the grant that
+    /// includes the host.
     pub(super) fn new(scope: AwsScope, host: &Host, grant: &Host) -> Self {
         let kind = match Endpoint::of(host.name()) {
             Some(endpoint) if endpoint.is_shared || endpoint.is_listed_for(&scope) => {
@@ -244,6 +254,8 @@ struct Endpoint<'a> {
 }
 
 impl<'a> Endpoint<'a> {
+    /// Reads the service and the region from a host name. `None` if the name is not in one of AWS's
+    /// domains.
     fn of(name: &'a str) -> Option<Self> {
         let mut domains = PARTITIONS
             .iter()
@@ -254,6 +266,7 @@ impl<'a> Endpoint<'a> {
             .rsplit('.');
         let is_interface = labels.clone().next() == Some("vpce");
         let is_variant = |label: &&str| VARIANTS.contains(label);
+
         // The region comes just after the service or just before it. Anything further left may be
         // the name of a bucket.
         let region = labels
@@ -261,6 +274,7 @@ impl<'a> Endpoint<'a> {
             .filter(|label| !is_variant(label))
             .take(2)
             .find(|label| is_region(label));
+
         let mut rest: Vec<_> = labels
             .skip_while(|label| is_variant(label) || is_region(label))
             .map(|label| label.trim_end_matches("-fips"))
@@ -275,6 +289,7 @@ impl<'a> Endpoint<'a> {
         if matches!(rest[..], [_, "fips"]) && FIPS_FIRST.contains(&service) {
             rest.pop();
         }
+
         rest.reverse();
         Some(Self {
             service,
@@ -285,14 +300,17 @@ impl<'a> Endpoint<'a> {
         })
     }
 
-    /// A shared endpoint that is newer than the table is left to check the service itself, since
-    /// signing names often differ from labels.
+    /// Whether a request to this endpoint may be signed for `scope`. A shared endpoint that is
+    /// newer than the table is left to check the service itself, since signing names often differ
+    /// from labels.
     fn accepts(&self, scope: &AwsScope) -> bool {
         let is_new = || self.is_shared && !Api::all().any(|api| api.is_at(&self.prefix));
         (self.service == scope.service || self.is_listed_for(scope) || is_new())
             && self.region.is_none_or(|region| region == scope.region)
     }
 
+    /// Whether the table of APIs has this host name for the scope's service. The ID of a VPC
+    /// endpoint is ignored.
     fn is_listed_for(&self, scope: &AwsScope) -> bool {
         let behind_id = || {
             self.prefix

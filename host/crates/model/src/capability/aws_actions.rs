@@ -107,6 +107,7 @@ impl Action {
         }
     }
 
+    /// Parses `service:Action`.
     pub(super) fn parse(text: &str) -> Option<Self> {
         text.split_once(':')
             .map(|(service, name)| Self::new(service, name))
@@ -123,12 +124,13 @@ impl Action {
             && self.name.bytes().all(|byte| byte.is_ascii_alphanumeric())
     }
 
-    /// Like IAM, this ignores case.
+    /// Whether both are the same action. Like IAM, this ignores case.
     pub(super) fn is(&self, other: &Self) -> bool {
         self.service.eq_ignore_ascii_case(&other.service)
             && self.name.eq_ignore_ascii_case(&other.name)
     }
 
+    /// Whether the action's name starts with a whole word such as `Get` or `List`.
     pub(super) fn has_reading_verb(&self) -> bool {
         let ends_word = |rest: &str| !rest.starts_with(|next: char| next.is_ascii_lowercase());
         READING_VERBS
@@ -136,21 +138,25 @@ impl Action {
             .any(|verb| self.name.strip_prefix(verb).is_some_and(ends_word))
     }
 
+    /// Whether the action is known to change nothing, although its name looks like a write.
     pub(super) fn only_computes(&self) -> bool {
         self.is_in(WITHOUT_EFFECTS)
     }
 
+    /// The parameter with which the action changes nothing, if it has one.
     pub(super) fn preview(&self) -> Option<&'static Preview> {
         PREVIEWS
             .iter()
             .find(|preview| self.is_in(&[preview.action]))
     }
 
+    /// Whether the action is known to change something, although its name looks like a read.
     pub(super) fn has_effects(&self) -> bool {
         self.is_in(WITH_EFFECTS)
     }
 
-    /// The rule for names also covers actions that are newer than the lists.
+    /// Whether AWS answers the action with credentials, judging by its name and by the lists of
+    /// exceptions. The rule for names also covers actions that are newer than the lists.
     pub(super) fn issues_credentials(&self) -> bool {
         let name = self.name.to_ascii_lowercase();
         let has = |verb: &str, nouns: [&str; 2]| {

@@ -45,6 +45,7 @@ pub(super) struct Route {
 }
 
 impl Api {
+    /// Parses one section of the table: a header line, followed by a line for each REST path.
     fn parse(section: &'static str) -> Option<Self> {
         let (header, routes) = section.split_once('\n').unwrap_or((section, ""));
         let mut fields = header.split(' ');
@@ -61,6 +62,7 @@ impl Api {
         APIS.iter()
     }
 
+    /// The APIs that have a signing name.
     pub(super) fn signed_as(name: &str) -> impl Iterator<Item = &'static Self> {
         Self::all().filter(move |api| {
             api.signing_names.contains(name) && api.signing_names.split(',').any(|own| own == name)
@@ -74,6 +76,8 @@ impl Api {
         ISSUING.iter()
     }
 
+    /// A copy of this API for each of its paths that has an operation which hands out credentials,
+    /// with only that path.
     fn issuing_paths(&self) -> impl Iterator<Item = Self> {
         let issues = |entry: &str| {
             entry
@@ -93,19 +97,20 @@ impl Api {
             .map_or(self.signing_names, |(first, _)| first)
     }
 
-    /// Takes a host name without its region and domain, such as `api.ecr`.
+    /// Whether the API is served at a host name, given without its region and domain, such as
+    /// `api.ecr`.
     pub(super) fn is_at(&self, host: &str) -> bool {
         self.hosts.split(',').any(|own| own == host)
     }
 
-    /// Whether requests in JSON or CBOR address it by this name.
+    /// Whether requests in JSON or CBOR address this API by the name `target`.
     pub(super) fn has_target(&self, target: &str) -> bool {
         // Some SDKs leave out a namespace such as `com.amazonaws.cloudtrail.v20131101.`.
         self.target != "-" && self.target.rsplit('.').next() == target.rsplit('.').next()
     }
 
-    /// The most specific operations that match. There are several if it is unclear which the server
-    /// would choose.
+    /// The most specific operations of this API that match a request. There are several if it is
+    /// unclear which the server would choose.
     pub(super) fn routes(&self, resource: &Resource<'_>) -> Vec<Route> {
         let matching: Vec<_> = self
             .routes
@@ -121,6 +126,8 @@ impl Api {
 }
 
 impl Route {
+    /// The operations in one line of the table that match a request. A line is `PATH[?CONDITIONS]`,
+    /// followed by entries `METHOD=Operation`.
     fn matching(line: &'static str, resource: &Resource<'_>) -> Vec<Self> {
         let (pattern, operations) = line.split_once(' ').unwrap_or_default();
         let (path, conditions) = pattern.split_once('?').unwrap_or((pattern, ""));
@@ -141,7 +148,8 @@ impl Route {
             .collect()
     }
 
-    /// Orders paths as servers do: a literal segment comes before `*`, and that before `**`.
+    /// A rank for each segment of the path, by which servers prefer the greater path: a literal is
+    /// above `*`, and `*` above `**`.
     pub(super) fn precedence(&self) -> Vec<u8> {
         words(self.path, '/')
             .map(|segment| {
@@ -156,6 +164,8 @@ impl Route {
             .collect()
     }
 
+    /// Whether a server certainly prefers this route to `other`: it has all of the other's
+    /// conditions, and either a more specific path or an equal one and further conditions.
     fn overrides(&self, other: &Self) -> bool {
         let includes = |one: &Self, other: &Self| {
             words(other.conditions, '&')
@@ -170,6 +180,8 @@ impl Route {
 }
 
 impl Resource<'_> {
+    /// Whether the request meets a condition of a route. `@name` needs a header, `name=value` needs
+    /// a parameter exactly once with that value, and `name` needs a parameter with any value.
     fn meets(&self, condition: &str) -> bool {
         match (condition.strip_prefix('@'), condition.split_once('=')) {
             (Some(header), _) => self
@@ -193,6 +205,7 @@ fn words(text: &str, separator: char) -> impl Iterator<Item = &str> + Clone {
     text.split(separator).filter(|word| !word.is_empty())
 }
 
+/// Whether a path matches a pattern, in which `*` stands for one segment and `**` for one or more.
 fn matches_path<'p>(
     mut pattern: impl Iterator<Item = &'p str> + Clone,
     segments: &[Cow<'_, str>],

@@ -13,7 +13,8 @@ const WITHOUT_GATEWAY: &str =
     "use an instance of the provider without the gateway for this resource";
 
 impl HttpRequest<'_> {
-    /// The scope of the provider's own signature. `grant` is the grant that has the login.
+    /// The scope of the provider's own signature, or the reason why the gateway cannot sign this
+    /// request again. `grant` is the grant that has the login.
     pub(super) fn placeholder_scope(&self, grant: &Host) -> Result<AwsScope, Denial> {
         let refuse = |reason: String| Err(Denial::AwsScope(reason));
         let headers: Vec<_> = self
@@ -21,6 +22,7 @@ impl HttpRequest<'_> {
             .map(String::from_utf8_lossy)
             .collect();
         let start = format!("AWS4-HMAC-SHA256 Credential={AWS_PLACEHOLDER_KEY}/");
+
         if headers
             .iter()
             .any(|header| header.starts_with("AWS4-ECDSA-"))
@@ -45,6 +47,7 @@ impl HttpRequest<'_> {
                  {WITHOUT_GATEWAY}"
             ));
         }
+
         let own = headers
             .first()
             .filter(|header| headers.len() == 1 && header.starts_with(&start));
@@ -54,6 +57,7 @@ impl HttpRequest<'_> {
             );
         };
         let Signed { scope, host, .. } = Signed::new(scope.at(self.host)?, self.host, grant);
+
         // Only buckets have names below a custom endpoint. Within AWS's domains, `compute` or
         // `execute-api` lead to anybody's servers.
         let is_foreign = match host {
@@ -68,7 +72,8 @@ impl HttpRequest<'_> {
         }
     }
 
-    /// Cross-region copies of snapshots carry a presigned URL as a parameter.
+    /// Whether the placeholder key appears in the query or in a form. Cross-region copies of
+    /// snapshots carry a presigned URL as a parameter.
     fn contains_placeholder(&self) -> bool {
         let is_form = self
             .header("content-type")

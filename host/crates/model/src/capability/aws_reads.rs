@@ -43,19 +43,20 @@ impl<'a> AwsRequest<'a> {
         }
     }
 
+    /// The action that the request most likely runs. `None` if that is not clear.
     pub(super) fn action(&self) -> Option<Action> {
         self.meaning()?.actions.into_iter().next()
     }
 
-    /// All the actions that it may run. There are none if that is not clear.
+    /// All the actions that the request may run. There are none if that is not clear.
     pub(super) fn actions(&self) -> Vec<Action> {
         self.meaning()
             .map(|meaning| meaning.actions)
             .unwrap_or_default()
     }
 
-    /// Checks that it is a read, or that its action is approved. The error holds the action that
-    /// would have to be, if that is known.
+    /// Checks that the request is a read, or that its action is approved. The error holds the
+    /// action that needs approval, if that is known.
     pub(super) fn check_read(&self, grants: &Grants) -> Result<(), Option<Action>> {
         let Meaning {
             actions,
@@ -73,12 +74,12 @@ impl<'a> AwsRequest<'a> {
             .map_or(Ok(()), |action| Err(Some(action)))
     }
 
-    /// Checks that no server would answer it with credentials, unless that is approved. This also
-    /// judges requests that are ambiguous.
+    /// Checks that no server would answer the request with credentials, unless that is approved.
+    /// This also judges requests that are ambiguous.
     pub(super) fn check_credentials(&self, grants: &Grants) -> Result<(), Denial> {
         let service = &self.signed.scope.service;
-        // These two take their actions from a form, which could be compressed or encoded in another
-        // way.
+        // STS and Redshift take their actions from a form, which could be compressed or encoded in
+        // another way.
         if matches!(service.as_str(), "sts" | "redshift")
             && self.action().is_none()
             && self.request.body != Some(&[])
@@ -109,7 +110,8 @@ impl<'a> AwsRequest<'a> {
         }
     }
 
-    /// The parameter has to be there once, and in a spelling that every server reads.
+    /// Whether the request sets the preview's parameter to `true`. The parameter has to be there
+    /// once, and in a spelling that every server reads.
     fn asks_for(&self, preview: &Preview) -> bool {
         let forms = [self.request.query.as_bytes(), self.form()];
         let mut found = forms
@@ -130,7 +132,8 @@ impl<'a> AwsRequest<'a> {
             .any(|rule| rule.approves(action, self.request))
     }
 
-    /// Returns `None` if the request is ambiguous, or does not follow a protocol of its service.
+    /// Which actions the request may run, and whether it looks like a read. `None` if the request
+    /// is ambiguous, or does not follow a protocol of its service.
     fn meaning(&self) -> Option<Meaning> {
         let HttpRequest {
             method,
@@ -139,6 +142,7 @@ impl<'a> AwsRequest<'a> {
             body,
             ..
         } = *self.request;
+
         // A mock may look for an action in any body.
         let form = match self.signed.host {
             HostKind::Other => self.parsed_body(),
@@ -151,6 +155,7 @@ impl<'a> AwsRequest<'a> {
             .raw_header(TARGET)
             .map(String::from_utf8_lossy)
             .collect();
+
         let has_no_input = self.request.has_safe_method() && body == Some(&[]);
         let is_call = method == "POST"
             && query.is_empty()
@@ -158,6 +163,9 @@ impl<'a> AwsRequest<'a> {
             && self.request.raw_header("content-encoding").next().is_none();
         let content_type = self.content_type();
         let takes_forms = self.apis.iter().any(|api| api.takes_forms);
+
+        // An action may be named in only one place: the query, a form, `X-Amz-Target` or a CBOR
+        // path. A request that names none is routed by its REST path.
         match (
             in_query.as_slice(),
             in_body.as_slice(),
@@ -191,8 +199,9 @@ impl<'a> AwsRequest<'a> {
         }
     }
 
-    /// The action of a service that is newer than the table can be approved, but its name is not
-    /// trusted.
+    /// The meaning of a request that names its action, if the service `has_protocol` that the
+    /// request uses. The action of a service that is newer than the table can be approved too, but
+    /// its name is not trusted.
     fn named_if(&self, has_protocol: bool, name: &str) -> Option<Meaning> {
         if has_protocol || self.apis.is_empty() {
             self.named(name, has_protocol)
@@ -201,6 +210,8 @@ impl<'a> AwsRequest<'a> {
         }
     }
 
+    /// The meaning of a request that names its action. Unless `is_trusted`, it never looks like a
+    /// read. `None` if the name is malformed.
     fn named(&self, name: &str, is_trusted: bool) -> Option<Meaning> {
         let action =
             Some(Action::new(&self.signed.scope.service, name)).filter(Action::is_well_formed)?;
@@ -215,6 +226,9 @@ impl<'a> AwsRequest<'a> {
         })
     }
 
+    /// The meaning of a request to a REST API. It looks like a read if it `has_no_input`, or if it
+    /// is a plain `POST` to a server that is not a customer's, and all the operations that match
+    /// have a reading verb.
     fn by_path(&self, has_no_input: bool, is_plain_post: bool) -> Meaning {
         let resource = self.resource(self.request.path, self.signed.has_bucket_in_host);
         let actions = routed(self.apis.iter().copied(), &resource);
@@ -263,6 +277,7 @@ impl<'a> AwsRequest<'a> {
         let mut actions: Vec<_> = named
             .map(|name| Action::new(service, name.trim()))
             .collect();
+
         let targets: Vec<_> = self
             .request
             .raw_header(TARGET)
@@ -284,6 +299,9 @@ impl<'a> AwsRequest<'a> {
                 name.trim(),
             ));
         }
+
+        // A host outside AWS may serve any API, and servers differ in whether they decode the path
+        // and where they expect the bucket.
         let apis: Vec<_> = if self.signed.host == HostKind::Other {
             Api::issuing().collect()
         } else {
@@ -300,6 +318,8 @@ impl<'a> AwsRequest<'a> {
         actions
     }
 
+    /// The request as a REST API sees it, with `path` as its path. If the bucket is in the host
+    /// name, a stand-in for it becomes the first segment.
     fn resource<'r>(&'r self, path: &'r str, has_bucket_in_host: bool) -> Resource<'r> {
         let segments = path
             .split('/')
@@ -319,7 +339,8 @@ impl<'a> AwsRequest<'a> {
         }
     }
 
-    /// The body, unless it is an upload, which no server looks into.
+    /// The body that a server may parse. It is empty for an upload to S3, which no server looks
+    /// into.
     fn parsed_body(&self) -> &[u8] {
         let is_upload = self.request.method == "PUT" && self.signed.scope.is_s3();
         if is_upload {
@@ -339,7 +360,8 @@ impl<'a> AwsRequest<'a> {
         if is_form { self.parsed_body() } else { &[] }
     }
 
-    /// Whether it addresses its service in JSON, in CBOR or by a REST path.
+    /// Whether the request addresses its service in JSON, in CBOR or by a REST path, rather than
+    /// with a form.
     fn has_other_protocol(&self) -> bool {
         let path = self.request.path;
         let is_own = |target: &[u8]| {
@@ -373,6 +395,7 @@ impl<'a> AwsRequest<'a> {
         self.apis.iter().any(|api| api.has_target(target))
     }
 
+    /// All `Content-Type` headers in lower case, without spaces or a final UTF-8 charset.
     fn content_type(&self) -> String {
         self.request
             .header("content-type")
@@ -423,7 +446,8 @@ fn is_word(text: &str) -> bool {
     text.bytes().all(|byte| byte.is_ascii_alphanumeric())
 }
 
-/// A form that is posted to S3 uploads an object.
+/// Whether a content type is JSON, XML or missing, and so not that of a form. A form that is posted
+/// to S3 uploads an object.
 fn is_json_or_empty(content_type: &str) -> bool {
     matches!(
         content_type,

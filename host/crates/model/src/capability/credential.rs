@@ -60,7 +60,7 @@ pub enum Credential {
 }
 
 impl Credential {
-    /// The secret sources that it uses.
+    /// The secret sources that this credential uses.
     pub fn sources(&self) -> Vec<&SecretSource> {
         match self {
             Self::Bearer(source)

@@ -78,7 +78,7 @@ impl ExtendedCredential {
         }
     }
 
-    /// The secret sources that it uses.
+    /// The secret sources that this credential uses.
     pub fn sources(&self) -> Vec<&SecretSource> {
         match self {
             Self::Headers(headers) => headers.values().collect(),
@@ -105,6 +105,7 @@ impl ExtendedCredential {
     }
 }
 
+/// Checks the number of headers, and that their names are valid and differ in more than case.
 fn check_headers(headers: &BTreeMap<String, SecretSource>) -> Result<(), String> {
     if !(1..=MAX_HEADERS).contains(&headers.len()) {
         return Err(format!(

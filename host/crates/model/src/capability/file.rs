@@ -50,7 +50,7 @@ impl FileGrant {
         self.path.during_plan && self.access == Access::Write
     }
 
-    /// Whether its text shows that it includes the whole root directory.
+    /// Whether the granted path is the root directory or one above it, judging by its text alone.
     pub fn includes_root(&self) -> bool {
         self.path
             .as_str()

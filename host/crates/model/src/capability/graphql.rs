@@ -17,14 +17,14 @@ const PARAMETERS: [&str; 4] = [DOCUMENT, "variables", "operationName", "extensio
 const OTHER_OPERATIONS: [&str; 2] = ["mutation", "subscription"];
 
 impl HttpRequest<'_> {
-    /// Whether it is a GraphQL request that certainly has nothing but queries.
+    /// Whether this is a GraphQL request that certainly has nothing but queries.
     pub(super) fn is_graphql_query(&self) -> bool {
         let calls = self.calls();
         !calls.is_empty() && calls.iter().all(Call::is_query) && !self.call_in_url().mutates()
     }
 
-    /// Whether it may run a mutation. At a path that is named after GraphQL, so may a request whose
-    /// document cannot be seen.
+    /// Whether this request may run a GraphQL mutation. At a path that is named after GraphQL, so
+    /// may a request whose document cannot be seen.
     pub(super) fn may_mutate(&self) -> bool {
         let path = decode(self.path.as_bytes()).to_ascii_lowercase();
         let name = path.split_terminator('/').next_back().unwrap_or_default();
@@ -84,6 +84,8 @@ impl Call {
             .filter_map(|(_, value)| value.as_deref())
     }
 
+    /// Whether a document of this call may have a mutation or a subscription. If its definitions
+    /// cannot be told apart, the keyword counts anywhere in it.
     fn mutates(&self) -> bool {
         self.documents().any(|document| {
             let words = || document.split(|c| !is_in_name(c)).collect();
@@ -92,6 +94,8 @@ impl Call {
         })
     }
 
+    /// Whether this call has exactly one readable document, only standard parameters, and no
+    /// mutation or subscription.
     fn is_query(&self) -> bool {
         // A server might drop the invalid bytes that U+FFFD stands for, and read other words.
         let is_clear = |document: &str| document.contains('{') && !document.contains('\u{fffd}');
@@ -105,7 +109,8 @@ impl Call {
     }
 }
 
-/// The word that each definition starts with, or `None` if servers could disagree on those.
+/// The word that each definition in a document starts with, or `None` if servers could disagree on
+/// those words.
 fn keywords(document: &str) -> Option<Vec<&str>> {
     let mut found = Vec::new();
     let mut rest = document;
@@ -133,7 +138,9 @@ fn keywords(document: &str) -> Option<Vec<&str>> {
     (depth == 0).then_some(found)
 }
 
-/// Servers differ in whether they have block strings, and in which line breaks end a comment.
+/// The length in bytes of the token at the start of `text`, whose first character is `first`.
+/// `None` if servers could disagree: they differ in whether they have block strings, and in which
+/// line breaks end a comment.
 fn token_length(first: char, text: &str) -> Option<usize> {
     match first {
         '"' if text.starts_with(r#"""""#) => None,

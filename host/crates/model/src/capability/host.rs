@@ -57,7 +57,7 @@ impl Host {
         self.name.starts_with('*')
     }
 
-    /// Whether its name and port include those of `other`, regardless of the terms.
+    /// Whether this host's name and port include those of `other`, regardless of the terms.
     pub fn includes(&self, other: &Host) -> bool {
         let name = self
             .name
@@ -74,7 +74,7 @@ impl Host {
         self.includes(other) && self.terms.covers(&other.terms)
     }
 
-    /// Whether it is `localhost` or a loopback address.
+    /// Whether the host is `localhost` or a loopback address.
     #[doc(hidden)]
     pub fn is_loopback(&self) -> bool {
         self.name == "localhost" || self.address().is_some_and(|address| address.is_loopback())
@@ -139,6 +139,7 @@ impl Host {
         let is_token_exposed = |(server, is_plain): (&Host, bool)| {
             is_plain && !(server.is_loopback() && terms.plain_http)
         };
+
         let reason = if terms.tcp && (has_headers || terms.plain_http) {
             "the only credential that pravo can add to a TCP connection is tls, and plain_http \
              does not apply"
@@ -170,6 +171,8 @@ fn is_label(label: &str) -> bool {
             .all(|b| b.is_ascii_alphanumeric() || b == b'-' || b == b'_')
 }
 
+/// Validates a host name, a wildcard or an IPv6 address in brackets, and returns the form in which
+/// it is compared.
 fn normal_name(name: &str) -> Result<String, &'static str> {
     if let Some(address) = name.strip_prefix('[') {
         let address = address
@@ -180,6 +183,7 @@ fn normal_name(name: &str) -> Result<String, &'static str> {
             address.ok_or("brackets must contain an IPv6 address")?
         ));
     }
+
     let domain = name.strip_prefix("*.");
     if name.len() > 253 || !domain.unwrap_or(name).split('.').all(is_label) {
         return Err(
@@ -260,6 +264,7 @@ impl TryFrom<serde_json::Value> for Host {
                 ));
             }
         };
+
         let shown = ["/host", "/host/setting", "/host/env"]
             .into_iter()
             .find_map(|path| written.pointer(path)?.as_str())

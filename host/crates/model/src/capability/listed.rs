@@ -15,6 +15,7 @@ const MAX_RULES: usize = 1024;
 const MAX_FLAG: usize = 24;
 
 impl Terms {
+    /// Checks that a list of requests is not too long, and is not on a grant for TCP.
     pub(super) fn check_requests(&self) -> Result<(), String> {
         match &self.requests {
             Some(_) if self.tcp => Err(
@@ -28,6 +29,8 @@ impl Terms {
         }
     }
 
+    /// Whether these terms allow every request that the list in `other` allows. Without a list, all
+    /// requests are allowed.
     pub(super) fn covers_requests_of(&self, other: &Self) -> bool {
         match (&self.requests, &other.requests) {
             (None, _) => true,
@@ -107,7 +110,7 @@ impl Grants {
 
 #[doc(hidden)]
 impl HttpRequest<'_> {
-    /// Checks it against the lists of requests for its host, if there are any.
+    /// Checks this request against the lists of requests for its host, if there are any.
     pub fn check_listed(&self, grants: &Grants) -> Result<(), Denial> {
         self.check_listed_for(self.host, grants)?;
         // The Host header selects one of the sites on a server, which may ignore the port in it.
@@ -124,11 +127,13 @@ impl HttpRequest<'_> {
         Ok(())
     }
 
-    /// The rules that a list needs for it, which are none if it is in `reads`.
+    /// The rules that a list would need to allow this request, which are none if `reads` allows it.
     pub fn rules_to_list(&self, grants: &Grants) -> Vec<String> {
         self.missing_rules(self.host, &BTreeSet::new(), &self.actions(grants), grants)
     }
 
+    /// Checks that every list for `site` allows this request, and that the request cannot override
+    /// its own method or path.
     fn check_listed_for(&self, site: &Host, grants: &Grants) -> Result<(), Denial> {
         for list in grants
             .listing(site)
@@ -158,11 +163,14 @@ impl HttpRequest<'_> {
         Ok(())
     }
 
+    /// The actions of AWS that this request may run. There are none unless it is signed for AWS.
     fn actions(&self, grants: &Grants) -> Vec<Action> {
         let request = self.as_aws(grants).ok().flatten();
         request.map(|request| request.actions()).unwrap_or_default()
     }
 
+    /// The rules that `list` lacks for this request to `site`, which are none if the request is
+    /// allowed. `actions` are the actions of AWS that the request may run.
     fn missing_rules(
         &self,
         site: &Host,
@@ -192,12 +200,14 @@ impl HttpRequest<'_> {
             .collect()
     }
 
-    /// Whether a well-known service only reads for it, although its method is that of a write.
+    /// Whether a well-known service only reads for this request, although its method is that of a
+    /// write.
     fn is_read_of_service(&self, grants: &Grants) -> bool {
         matches!(self.method, "POST" | "PUT" | "PATCH") && self.verdict(grants) == Verdict::Read
     }
 
-    /// Leaves out the values of the query, and a bare parameter that could be a secret.
+    /// A rule to suggest for this request, made from its method and path. It leaves out the values
+    /// of the query, and a bare parameter that could be a secret.
     fn rule_by_path(&self) -> String {
         let is_flag = |name: &str| {
             name.len() <= MAX_FLAG

@@ -25,6 +25,7 @@ impl TokenUrl {
         self.origin.is_none()
     }
 
+    /// The scheme and the host of the endpoint. A path takes both from `grant`.
     fn origin<'a>(&'a self, grant: &'a Host) -> (&'a str, &'a Host) {
         match &self.origin {
             Some((scheme, host)) => (scheme, host),
@@ -285,6 +286,7 @@ impl fmt::Display for JwtBearer {
     }
 }
 
+/// Checks that the user's `values` in `field` have none of the names that pravo sets itself.
 fn check_reserved(
     field: &str,
     values: &BTreeMap<String, Parameter>,
@@ -298,6 +300,7 @@ fn check_reserved(
     })
 }
 
+/// Writes the scopes and further values of a grant in parentheses, or nothing if there are none.
 fn write_details<'a>(
     f: &mut fmt::Formatter<'_>,
     scopes: &[String],

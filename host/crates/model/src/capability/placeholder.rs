@@ -1,7 +1,8 @@
-//! A credential that the provider sends itself. It holds a placeholder, which pravo replaces with the secret.
+//! A credential that the provider sends itself. It holds a placeholder, which pravo replaces with
+//! the secret.
 //!
-//! The grant names the place in a request. If the provider could choose that, it could have the service store
-//! the secret, and read it back.
+//! The grant names the place in a request. If the provider could choose that, it could have the
+//! service store the secret, and read it back.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -114,13 +115,16 @@ impl SecretPlace {
         }
     }
 
-    /// The header in which this host gets the tokens that were issued for the secret, if it gets them.
+    /// The header in which this host gets the tokens that were issued for the secret, if it gets
+    /// them.
     pub fn header_for_tokens(&self) -> Option<&str> {
         self.token_header
             .as_deref()
             .or(self.login.as_ref().map(|_| DEFAULT_HEADER))
     }
 
+    /// Checks that the secret has exactly one valid place, or none if the host only gets the tokens
+    /// that were issued for it.
     fn check(&self) -> Result<(), &'static str> {
         let is_header = |name: &String| {
             (1..=MAX_NAME).contains(&name.len())
@@ -137,6 +141,7 @@ impl SecretPlace {
                     .take(1)
                     .any(|path| path.contains('*'))
         };
+
         let places = [self.header.is_some(), self.basic_user, self.field.is_some()];
         let is_only_for_tokens = self.token_header.is_some() && self.login.is_none();
         match places.into_iter().filter(|is_set| *is_set).count() {
@@ -166,6 +171,8 @@ impl SecretPlace {
 }
 
 impl SecretPlaces {
+    /// Checks the number of secrets, and the place of each.
+    ///
     /// # Errors
     /// If a place is incomplete or contradicts itself.
     pub fn check(&self) -> Result<(), String> {

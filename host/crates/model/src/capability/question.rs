@@ -27,7 +27,7 @@ impl Capability {
         }
     }
 
-    /// Its text, with the number of listed requests in place of their rules.
+    /// The text of this capability, with the number of listed requests in place of their rules.
     pub fn summary(&self) -> String {
         if let Self::Net(host) = self
             && let Some(rules) = &host.terms().requests
@@ -41,7 +41,8 @@ impl Capability {
         }
     }
 
-    /// Compares it with the most similar of the `earlier` approvals.
+    /// Describes this capability for an approval, in comparison with the most similar of the
+    /// `earlier` approvals.
     pub fn question(&self, earlier: &Grants) -> Question {
         let mut question = Question {
             summary: self.summary(),
@@ -51,6 +52,7 @@ impl Capability {
         let Self::Net(host) = self else {
             return question;
         };
+
         let has_terms = |grant: &Host| grant.with_requests(None).covers(host);
         let closest = earlier
             .net
@@ -67,6 +69,7 @@ impl Capability {
         {
             question.summary.push_str(", now for any request");
         }
+
         // The text of a template starts with "to".
         let to = if host.is_template() { "" } else { "to " };
         question.new_requests = rules(host)

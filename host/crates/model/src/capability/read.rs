@@ -62,7 +62,8 @@ pub fn is_one_segment(segment: &str) -> bool {
             .any(|part| lower.contains(part))
 }
 
-/// Whether a segment stays in its folder, even if servers decode it before they resolve the path.
+/// Whether `{*}` matches a segment: it stays in its folder, even if servers decode it several times
+/// before they resolve the path.
 fn is_name(segment: &str) -> bool {
     // Lenient decoders take overlong UTF-8 and `%u002e` for dots.
     if segment.is_empty()
@@ -72,6 +73,7 @@ fn is_name(segment: &str) -> bool {
     {
         return false;
     }
+
     let is_dots = |part: &str| {
         let start = part.split([';', '?', '#']).next().unwrap_or(part);
         matches!(start.trim_matches(' '), "." | "..")
@@ -103,8 +105,8 @@ pub(super) fn with_any_names(rule: &str) -> Option<String> {
 }
 
 impl ReadRule {
-    /// Whether it allows a request. Path and query are as sent on the wire. They are not enough to
-    /// match an action of AWS.
+    /// Whether this rule allows a request. Path and query are as sent on the wire. They are not
+    /// enough to match an action of AWS.
     pub fn matches(&self, method: &str, host: &Host, path: &str, query: &str) -> bool {
         matches!(&self.0, Rule::Request(pattern) if pattern.matches(method, host, path, query))
     }
@@ -117,8 +119,8 @@ impl ReadRule {
         }
     }
 
-    /// Whether it approves an action of AWS by name. A rule for a request does so if it matches,
-    /// and spells the action out in its query.
+    /// Whether this rule approves an action of AWS by name. A rule for a request does so if it
+    /// matches, and spells the action out in its query.
     pub(super) fn approves(&self, action: &Action, request: &HttpRequest<'_>) -> bool {
         match &self.0 {
             Rule::Aws(approved) => approved.is(action),
@@ -141,6 +143,8 @@ impl Pattern {
             && self.matches_query(query)
     }
 
+    /// Whether an encoded path matches the pattern's, segment by segment. See [`ReadRule`] for the
+    /// wildcards.
     fn matches_path(&self, path: &str) -> bool {
         let mut segments = path.split('/');
         for pattern in self.path.split('/') {
@@ -158,6 +162,7 @@ impl Pattern {
         segments.next().is_none()
     }
 
+    /// Whether a query has exactly the pattern's parameters, in any order.
     fn matches_query(&self, query: &str) -> bool {
         let found = parameters(query);
         // Some servers split parameters at semicolons too.
@@ -193,6 +198,7 @@ impl FromStr for ReadRule {
         {
             return Err(malformed());
         }
+
         let pattern = Pattern {
             method: method.to_owned(),
             host: (!host.is_empty()).then(|| host.parse()).transpose()?,

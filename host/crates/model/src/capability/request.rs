@@ -185,7 +185,7 @@ impl HttpRequest<'_> {
             .map_or(Ok(()), |name| Err(Denial::Header(name)))
     }
 
-    /// Checks that it changes nothing, judging by its method or by a granted read rule.
+    /// Checks that this request changes nothing, judging by its method or by a granted read rule.
     ///
     /// # Errors
     /// If it might write.
@@ -205,6 +205,8 @@ impl HttpRequest<'_> {
                 })
         };
         let by_path = || format!("{} {}{}", self.method, self.path, masked_query(self.query));
+
+        // `missing_rule` is what `reads` would need, if the request is not a read by itself.
         let verdict = self.verdict(grants);
         let missing_rule = match self.as_aws(grants)? {
             Some(request) => {
@@ -217,6 +219,7 @@ impl HttpRequest<'_> {
             }
             None => (verdict == Verdict::Write).then(by_path),
         };
+
         if (missing_rule.is_some() || self.has_safe_method()) && self.may_mutate() {
             return Err(Denial::NeverRead(
                 "a GraphQL request that has a mutation or a subscription, or does not show its \
@@ -231,6 +234,7 @@ impl HttpRequest<'_> {
         if let Some(part) = self.override_in_head().or_else(|| self.override_in_body()) {
             return Err(Denial::Override(part));
         }
+
         // This comes last, so that it is the only objection to a request that gets it.
         if verdict == Verdict::Credential && !is_stated() {
             Err(Denial::Credentials(by_path()))
@@ -239,21 +243,23 @@ impl HttpRequest<'_> {
         }
     }
 
-    /// The AWS service and region that it is signed for, if its host has an `aws` credential.
+    /// The AWS service and region that this request is signed for, if its host has an `aws`
+    /// credential.
     #[doc(hidden)]
     pub fn aws_scope(&self, grants: &Grants) -> Result<Option<AwsScope>, Denial> {
         Ok(self.signed(grants)?.map(|signed| signed.scope))
     }
 
-    /// The action that it runs, such as `ec2:DescribeVpcs`, if it is signed for AWS and the action
-    /// is clear.
+    /// The action that this request runs, such as `ec2:DescribeVpcs`, if it is signed for AWS and
+    /// the action is clear.
     #[doc(hidden)]
     pub fn aws_action(&self, grants: &Grants) -> Option<String> {
         Some(self.as_aws(grants).ok()??.action()?.to_string())
     }
 
-    /// Checks that AWS would not answer it with credentials, unless that is approved.
-    /// [`HttpRequest::check_read`] includes this, and the gateway also demands it during an apply.
+    /// Checks that AWS would not answer this request with credentials, unless that is approved.
+    /// [`HttpRequest::check_read`] includes this check, and the gateway also demands it during an
+    /// apply.
     #[doc(hidden)]
     pub fn check_aws_credentials(&self, grants: &Grants) -> Result<(), Denial> {
         self.as_aws(grants)?
@@ -266,6 +272,8 @@ impl HttpRequest<'_> {
             .map(|signed| AwsRequest::new(self, signed)))
     }
 
+    /// What this request is signed for, according to the first grant for its host that has a
+    /// credential for AWS. `None` if there is no such grant.
     fn signed(&self, grants: &Grants) -> Result<Option<Signed>, Denial> {
         let authorization = self
             .raw_header("authorization")
@@ -319,6 +327,7 @@ impl HttpRequest<'_> {
             .map(|value| String::from_utf8_lossy(value).to_lowercase())
     }
 
+    /// The name of a header or query parameter that could make a server use another method or path.
     pub(super) fn override_in_head(&self) -> Option<&'static str> {
         self.headers
             .iter()
@@ -326,7 +335,9 @@ impl HttpRequest<'_> {
             .or_else(|| override_in_form(self.query.as_bytes()))
     }
 
-    /// Web frameworks read parameters from forms, and from the JSON of a `POST`.
+    /// The name of a parameter in the body that could make a server use another method, or a
+    /// description of a body that cannot be inspected. Web frameworks read parameters from forms,
+    /// and from the JSON of a `POST`.
     pub(super) fn override_in_body(&self) -> Option<&'static str> {
         let types: String = self.header("content-type").collect();
         let is_form =
@@ -356,6 +367,7 @@ impl HttpRequest<'_> {
     }
 }
 
+/// The entry of `names` that equals `name`, ignoring case.
 fn find(names: &[&'static str], name: &str) -> Option<&'static str> {
     names
         .iter()
@@ -363,6 +375,7 @@ fn find(names: &[&'static str], name: &str) -> Option<&'static str> {
         .find(|known| known.eq_ignore_ascii_case(name))
 }
 
+/// The first parameter in a form or query that overrides the method.
 fn override_in_form(form: &[u8]) -> Option<&'static str> {
     let mut names = form
         .split(|byte| b"&;".contains(byte))
@@ -378,6 +391,7 @@ fn override_in_form(form: &[u8]) -> Option<&'static str> {
     })
 }
 
+/// The name of a part in a multipart body that overrides the method.
 fn override_in_multipart(body: &[u8]) -> Option<&'static str> {
     let text = String::from_utf8_lossy(body)
         .to_ascii_lowercase()

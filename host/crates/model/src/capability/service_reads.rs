@@ -46,7 +46,7 @@ impl Verdict {
 }
 
 impl HttpRequest<'_> {
-    /// The well-known service whose login is sent with it.
+    /// The well-known service whose login is sent with this request.
     #[doc(hidden)]
     pub fn service(&self, grants: &Grants) -> Option<Service> {
         grants
@@ -57,14 +57,14 @@ impl HttpRequest<'_> {
             .map(|login| login.service)
     }
 
-    /// Judges it by the rules of its service, or else by its method.
+    /// Judges this request by the rules of its service, or else by its method.
     pub(super) fn verdict(&self, grants: &Grants) -> Verdict {
         self.service(grants)
             .and_then(|service| self.verdict_of(service))
             .unwrap_or_else(|| Verdict::read_if(self.has_safe_method()))
     }
 
-    /// `None` for AWS, which has rules of its own.
+    /// Judges this request by the rules of a service. `None` for AWS, which has rules of its own.
     fn verdict_of(&self, service: Service) -> Option<Verdict> {
         let judge = match service {
             Service::Aws => return None,
@@ -90,6 +90,7 @@ impl HttpRequest<'_> {
         })
     }
 
+    /// Judges a request to Cloudflare, where a `GET` can return a tunnel's token.
     fn cloudflare(&self, path: &[&str]) -> Verdict {
         if !self.has_safe_method() {
             return Verdict::Write;
@@ -100,6 +101,8 @@ impl HttpRequest<'_> {
         ))
     }
 
+    /// Judges a request to Datadog, where a `GET` can return a key, and a `POST` that validates
+    /// only reads.
     fn datadog(&self, path: &[&str]) -> Verdict {
         if self.has_safe_method() {
             // Version 1 lists keys with their values. Version 2 shows the value of a single key.
@@ -129,6 +132,7 @@ impl HttpRequest<'_> {
         Verdict::read_if(self.method == "POST" && validates)
     }
 
+    /// Judges a request to GitHub, where a `POST` with GraphQL queries only reads.
     fn github(&self, path: &[&str]) -> Verdict {
         Verdict::read_if(match path {
             ["graphql"] | ["api", "graphql"] => {
@@ -138,7 +142,8 @@ impl HttpRequest<'_> {
         })
     }
 
-    /// The path is relative to the cluster's URL.
+    /// Judges a request to Kubernetes, where dry runs and self-reviews only read, and connections
+    /// to containers do not. The path is relative to the cluster's URL.
     fn kubernetes(&self, path: &[&str]) -> Verdict {
         let resource = match path {
             ["api", _, "watch", resource @ ..] | ["apis", _, _, "watch", resource @ ..] => resource,
@@ -149,11 +154,13 @@ impl HttpRequest<'_> {
             ] => return Verdict::read_if(self.has_safe_method()),
             _ => return Verdict::Write,
         };
+
         let subresource = match resource {
             ["proxy", ..] => return Verdict::Write,
             ["namespaces", _, rest @ ..] => rest.get(2),
             _ => resource.get(2),
         };
+
         let is_review = matches!(
             path,
             [
@@ -188,6 +195,8 @@ impl HttpRequest<'_> {
                 .any(|parameter| parameter == "dryRun=All")
     }
 
+    /// Judges a request to Vault, where a `GET` can issue a credential, and a `POST` that looks
+    /// something up only reads.
     fn vault(&self, path: &[&str]) -> Verdict {
         // The address of a server may have a path of its own.
         let Some(path) = path.splitn(2, |segment| *segment == "v1").nth(1) else {
@@ -208,8 +217,8 @@ impl HttpRequest<'_> {
     }
 }
 
-/// No secrets engine can be mounted below `auth`, `identity` or `sys`, so these paths cannot be
-/// those of a secret.
+/// Whether a `POST` to this path below `/v1` only looks something up. No secrets engine can be
+/// mounted below `auth`, `identity` or `sys`, so these paths cannot be those of a secret.
 fn is_vault_lookup(path: &[&str]) -> bool {
     matches!(
         path,
@@ -233,8 +242,8 @@ fn is_vault_lookup(path: &[&str]) -> bool {
     )
 }
 
-/// A mount can have any name and several segments, and a namespace can precede it, so every
-/// position in the path counts.
+/// Whether a `GET` of this path below `/v1` may hand out a credential. A mount can have any name
+/// and several segments, and a namespace can precede it, so every position in the path counts.
 fn is_vault_credential(path: &[&str]) -> bool {
     let is_builtin_credential = |rest: &[&str]| {
         matches!(

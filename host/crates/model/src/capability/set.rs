@@ -73,6 +73,7 @@ pub type Needs = Capabilities;
 /// What the operator approved, or what one instance may do.
 pub type Grants = Capabilities;
 
+/// Deserialises a list as a set of at most [`MAX_ENTRIES`] entries.
 pub(super) fn bounded<'de, D: serde::Deserializer<'de>, T: Deserialize<'de> + Ord>(
     deserializer: D,
 ) -> Result<BTreeSet<T>, D::Error> {
@@ -104,12 +105,12 @@ pub(super) fn bounded<'de, D: serde::Deserializer<'de>, T: Deserialize<'de> + Or
 }
 
 impl Capabilities {
-    /// Whether it is empty.
+    /// Whether the set has no capability.
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 
-    /// All its capabilities, in order.
+    /// All capabilities in the set, in order.
     pub fn iter(&self) -> impl Iterator<Item = Capability> + '_ {
         let fs = self.fs.iter().cloned().map(Capability::Fs);
         let net = self.net.iter().cloned().map(Capability::Net);

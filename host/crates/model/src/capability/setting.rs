@@ -68,7 +68,7 @@ struct Named {
 }
 
 impl HostSetting {
-    /// The attributes that it reads, with dots for nested ones.
+    /// The attributes that name the host and its port, with dots for nested ones.
     pub fn attributes(&self) -> impl Iterator<Item = &str> {
         self.setting
             .iter()
@@ -81,13 +81,13 @@ impl HostSetting {
         self.setting.as_deref()
     }
 
-    /// The variable that it may read.
+    /// The environment variable that names the host if the attribute does not.
     pub fn variable(&self) -> Option<&str> {
         self.env.as_ref().map(Variable::as_str)
     }
 
-    /// The name of the setting, or else of the variable, and the variable's value, if that names the
-    /// host.
+    /// The value of the variable, if the host comes from there because the attribute is not set. It
+    /// is returned after the name of the setting, or else of the variable.
     pub fn variable_in_use(
         &self,
         config: &Value,
@@ -108,7 +108,8 @@ impl HostSetting {
             .map_or(Ok(Vec::new()), |path| values(config, path))
     }
 
-    /// The value that it assumes if one of its attributes is not set.
+    /// The value that is assumed if the attribute for the host, or the one for the port, is not
+    /// set.
     pub fn default_of(&self, attribute: &str) -> Option<String> {
         if self.port_setting.as_deref() != Some(attribute) {
             self.default.clone()
@@ -117,6 +118,8 @@ impl HostSetting {
         }
     }
 
+    /// Checks that an attribute or a variable is named, and that the paths and the default are
+    /// well-formed.
     pub(super) fn check(&self) -> Result<(), String> {
         if self.setting.is_none() && self.env.is_none() {
             return Err(
@@ -159,7 +162,7 @@ impl HostSetting {
         changed
     }
 
-    /// Whether it would name `host` if it had this value.
+    /// Whether this setting would name `host` if it had this value.
     pub(super) fn would_name(&self, value: &str, host: &Host) -> bool {
         self.parse(value, None)
             .is_ok_and(|(_, named)| named.includes(host))
@@ -169,6 +172,7 @@ impl HostSetting {
         SettingError::Invalid(self.to_string(), reason.into())
     }
 
+    /// The port in the attribute `port_setting`, if there is one and it is set.
     fn configured_port(&self, config: &Value) -> Result<Option<NonZeroU16>, SettingError> {
         let Some(path) = &self.port_setting else {
             return Ok(None);
@@ -185,7 +189,9 @@ impl HostSetting {
             .ok_or_else(|| self.invalid(format!("{path} must be a number from 1 to 65535")))
     }
 
-    /// The scheme in lower case, if there is one, and the host.
+    /// Parses a URL or a host into its scheme in lower case, if it has one, and its host. Without a
+    /// port in the text, the host gets `configured_port`, or else that of the scheme, or else the
+    /// default port.
     fn parse(
         &self,
         text: &str,
@@ -211,6 +217,7 @@ impl HostSetting {
             .ok()
             .filter(|host: &Host| !host.is_wildcard());
         let host = host.ok_or("write a URL, a host name, or host:port")?;
+
         let usual_port = match scheme.as_deref() {
             Some("https") => Some(443),
             Some("http") => Some(80),
@@ -223,7 +230,8 @@ impl HostSetting {
         Ok((scheme, host.with_port(port)))
     }
 
-    /// The pins for a configuration, on the terms of the template.
+    /// The hosts that a configuration names, as pins on the `terms` of the template. They come from
+    /// the attribute, or else the variable, or else the default.
     fn pins(
         &self,
         terms: &Terms,
@@ -235,6 +243,7 @@ impl HostSetting {
         if found.len() > MAX_HOSTS {
             return Err(self.invalid(format!("it lists more than {MAX_HOSTS} hosts")));
         }
+
         let texts: Option<Vec<&str>> = found.iter().map(|value| value.as_str()).collect();
         let mut texts = texts.ok_or_else(|| self.invalid("it is not a string"))?;
         let variable = self.variable_in_use(config, variables);
@@ -244,6 +253,7 @@ impl HostSetting {
         } else {
             None
         };
+
         let pin = |text: &str| {
             let (scheme, host) = self
                 .parse(text, port)
@@ -312,17 +322,18 @@ impl fmt::Display for HostSetting {
 
 #[doc(hidden)]
 impl Host {
-    /// Whether it stands for the host that a setting names.
+    /// Whether this grant stands for whichever host a setting names.
     pub fn is_template(&self) -> bool {
         self.name().is_empty()
     }
 
-    /// Whether it is a host that a setting was found to name.
+    /// Whether this grant is for a host that a setting was found to name.
     pub fn is_pin(&self) -> bool {
         self.terms().setting.is_some() && !self.is_template()
     }
 
-    /// A value of its setting that leads to this pin. Unlike the configured one, it has no password.
+    /// A value of its setting that leads to this pin. Unlike the configured one, it has no
+    /// password.
     pub fn setting_value(&self) -> String {
         let terms = self.terms();
         let scheme = match terms.has_credential() && !terms.tcp {
@@ -333,7 +344,7 @@ impl Host {
         format!("{scheme}{}", self.authority())
     }
 
-    /// Whether it is a pin that this template can lead to.
+    /// Whether this grant is a pin that `template` can lead to.
     pub fn is_pin_of(&self, template: &Host) -> bool {
         let common = |host: &Host| Terms {
             private: false,
@@ -356,6 +367,7 @@ impl Grants {
         Ok(named.into_iter().map(|named| named.pin).collect())
     }
 
+    /// The hosts that all templates among these grants name in a configuration.
     fn named_by(
         &self,
         config: &Value,
@@ -396,6 +408,8 @@ impl Grants {
     ) -> Result<Grants, SettingError> {
         let mut grants = self.clone();
         let pins = self.named_by(config, variables)?;
+
+        // A host is restricted to TLS only if nothing also grants it without an `https` URL.
         let explicit = self
             .net
             .iter()
@@ -407,6 +421,7 @@ impl Grants {
             .chain(explicit)
             .filter(|host| !host.terms().tcp)
             .collect();
+
         for Named { pin, .. } in &pins {
             if !self.net.iter().any(|approved| approved.covers(pin)) {
                 return Err(SettingError::NotApproved(pin.clone()));

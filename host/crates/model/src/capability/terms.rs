@@ -73,7 +73,7 @@ impl Terms {
             .chain(self.extended.iter().flat_map(ExtendedCredential::sources))
     }
 
-    /// Its credential as an approval names it.
+    /// The credential of these terms, as an approval names it.
     #[doc(hidden)]
     pub fn credential_names(&self) -> impl Iterator<Item = String> {
         let extended = self.extended.iter().map(ToString::to_string);
@@ -83,13 +83,13 @@ impl Terms {
             .chain(extended)
     }
 
-    /// Whether it has a credential of any kind.
+    /// Whether these terms have a credential of any kind.
     #[doc(hidden)]
     pub fn has_credential(&self) -> bool {
         self.credential.is_some() || self.extended.is_some()
     }
 
-    /// The login of a Terraform provider, if that is its credential.
+    /// The login of a Terraform provider, if that is the credential of these terms.
     #[doc(hidden)]
     pub fn provider_login(&self) -> Option<&ProviderLogin> {
         if let Some(ExtendedCredential::Provider(login)) = &self.extended {
@@ -99,7 +99,7 @@ impl Terms {
         }
     }
 
-    /// Where placeholders are replaced, if that is its credential.
+    /// Where placeholders are replaced, if that is the credential of these terms.
     #[doc(hidden)]
     pub fn secret_places(&self) -> Option<&super::SecretPlaces> {
         if let Some(ExtendedCredential::Placeholder(places)) = &self.extended {

@@ -211,6 +211,9 @@ impl<C: Conversation> Specification for AsSpecification<C> {
         if let Some(prepared) = self.prepared.take() {
             return prepared;
         }
+
+        // The released trait hands out actions and triggers through methods of their own, so those
+        // events are set aside.
         let Batch { events, more, done } = self.conversation.advance()?;
         let mut progress = Progress {
             events: Vec::with_capacity(events.len()),

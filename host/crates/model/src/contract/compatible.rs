@@ -40,6 +40,8 @@ pub fn assert_resource_compatible(
     problems
 }
 
+/// Adds a problem for each attribute and nested block in which the object `actual` contradicts
+/// `planned`.
 fn object(
     shape: Shape<'_>,
     planned: &Value,
@@ -50,6 +52,7 @@ fn object(
     if planned.is_unknown() {
         return;
     }
+
     let mut planned_members = planned.members();
     let mut actual_members = actual.members();
     for (name, attribute) in shape.attributes() {
@@ -59,6 +62,8 @@ fn object(
             continue;
         }
         let path = path.then(PathStep::Attribute(name.clone()));
+
+        // A message could quote the value, so only the attribute's path is reported.
         if attribute.sensitive {
             let mut hidden = Vec::new();
             value(&attribute.value_type(), planned, actual, &path, &mut hidden);
@@ -82,6 +87,7 @@ fn object(
             ),
         }
     }
+
     for (name, block) in shape.blocks() {
         let path = path.then(PathStep::Attribute(name.clone()));
         let planned = planned.attribute(name);
@@ -102,6 +108,7 @@ fn object(
     }
 }
 
+/// Adds the problems of a nested block or attribute, whose objects all have this shape.
 fn nested(
     nesting: Nesting,
     shape: Shape<'_>,
@@ -159,6 +166,7 @@ fn nested(
     }
 }
 
+/// The message for a value that differs from the planned one.
 fn presence(planned: &Value, actual: &Value) -> String {
     format!(
         "it was planned as {}, but is {}",
@@ -167,6 +175,8 @@ fn presence(planned: &Value, actual: &Value) -> String {
     )
 }
 
+/// Adds a problem for each part in which `actual` contradicts `planned`, a value of the type
+/// `kind`.
 fn value(kind: &Type, planned: &Value, actual: &Value, path: &Path, problems: &mut Vec<Problem>) {
     match (kind, planned, actual) {
         (_, Value::Unknown, actual) if conforms(actual, kind) => {}
@@ -250,6 +260,8 @@ fn value(kind: &Type, planned: &Value, actual: &Value, path: &Path, problems: &m
     }
 }
 
+/// Descends through two maps that are at `path`, and returns the path of the first value that
+/// differs.
 fn first_difference(planned: &Value, actual: &Value, path: &Path) -> Path {
     let (Value::Map(left), Value::Map(right)) = (planned, actual) else {
         return path.clone();
@@ -270,8 +282,8 @@ fn first_difference(planned: &Value, actual: &Value, path: &Path) -> Path {
     )
 }
 
-/// Every planned element must match an actual one, and vice versa. Unknown elements may turn out to
-/// equal others.
+/// Adds a problem unless every planned element `fits` an actual one, and vice versa. Unknown
+/// elements may turn out to equal others, so the set may shrink, but not grow.
 fn set(
     planned: &[Value],
     actual: &[Value],

@@ -9,7 +9,8 @@ use crate::schema::{Attribute, AttributeKind, NestedBlock, Nesting};
 
 use crate::contract::shape::{Shape, elements, part};
 
-/// Merges the two. `config` is a complete object.
+/// Merges the recorded object `prior` with `config`, which is a complete object, into the proposal
+/// for a plan.
 pub fn proposed_new(shape: Shape<'_>, prior: &Value, config: &Value) -> Value {
     match (prior, config) {
         (_, Value::Null | Value::Unknown) => prior.clone(),
@@ -23,6 +24,7 @@ pub fn placeholder(shape: Shape<'_>, config: &Value) -> Value {
     proposed_new(shape, &Value::Unknown, config)
 }
 
+/// Merges each attribute and nested block of two objects.
 fn merge(shape: Shape<'_>, prior: &Value, config: &Value) -> Value {
     let mut recorded = prior.parts();
     let mut configured = config.parts();
@@ -39,6 +41,9 @@ fn merge(shape: Shape<'_>, prior: &Value, config: &Value) -> Value {
     Value::Map(attributes.chain(blocks).collect())
 }
 
+/// The proposed value of one attribute. A computed attribute that is not configured keeps its
+/// recorded value, unless that is an optional nested object which an earlier configuration must
+/// have set.
 fn merge_attribute(attribute: &Attribute, prior: &Value, config: &Value) -> Value {
     if attribute.computed && config.is_null() {
         if let AttributeKind::Nested(nesting, attributes) = &attribute.kind
@@ -77,6 +82,8 @@ fn merge_block(nested: &NestedBlock, prior: &Value, config: &Value) -> Value {
     merge_nested(nested.nesting, (&nested.block).into(), prior, config, true)
 }
 
+/// Merges a nested block (`is_block`) or a nested attribute. Each configured element is merged with
+/// the recorded one at the same index or key or, in a set, with one that could have come from it.
 fn merge_nested(
     nesting: Nesting,
     shape: Shape<'_>,
@@ -91,6 +98,7 @@ fn merge_nested(
             merge_object(shape, prior, config)
         }
     };
+
     match (nesting, config) {
         (_, Value::Unknown | Value::Null) => config.clone(),
         (Nesting::Single | Nesting::Group, config) => inner(prior, config),
@@ -167,6 +175,8 @@ fn could_come_from(shape: Shape<'_>, prior: &Value, config: &Value) -> bool {
         })
 }
 
+/// Like [`could_come_from`], for the value of a nested block or attribute. The elements of nested
+/// sets cannot be matched up, so sets never qualify.
 fn nested_could_come_from(
     nesting: Nesting,
     shape: Shape<'_>,

@@ -34,6 +34,7 @@ pub fn requires_replace(
         if before.is_none() && after.is_none() && !leads_into_schema(shape, &path) {
             return Err(path);
         }
+
         let before = before.unwrap_or(&Value::Null);
         let after = after.unwrap_or(&Value::Null);
         if before != after
@@ -49,6 +50,7 @@ pub fn requires_replace(
     Ok(kept)
 }
 
+/// Whether a path starts at an attribute or a nested block that the schema has.
 fn leads_into_schema(shape: Shape<'_>, path: &Path) -> bool {
     match path.steps().first() {
         Some(PathStep::Attribute(name)) => {
@@ -58,6 +60,7 @@ fn leads_into_schema(shape: Shape<'_>, path: &Path) -> bool {
     }
 }
 
+/// Whether a path leads to a write-only attribute, or to something inside one.
 fn is_write_only(shape: Shape<'_>, path: &Path) -> bool {
     let mut shape = Some(shape);
     let mut write_only = false;

@@ -87,6 +87,7 @@ impl<'a> Shape<'a> {
     }
 }
 
+/// Fills in what the value of an attribute leaves out. A null stays null.
 fn complete_attribute(kind: &AttributeKind, value: &Value) -> Value {
     match kind {
         AttributeKind::Type(kind) => complete_type(kind, value),
@@ -103,6 +104,7 @@ fn complete_attribute(kind: &AttributeKind, value: &Value) -> Value {
     }
 }
 
+/// Fills in what the value of a nested block leaves out. A missing collection becomes empty.
 fn complete_block(nested: &NestedBlock, value: &Value) -> Value {
     let shape = Shape::from(&nested.block);
     match (nested.nesting, value) {
@@ -130,6 +132,8 @@ pub fn each(nesting: Nesting, value: &Value, apply: impl Fn(&Value) -> Value) ->
     }
 }
 
+/// Adds null for each attribute that is missing from an object, at any depth of a value of the type
+/// `kind`.
 fn complete_type(kind: &Type, value: &Value) -> Value {
     match (kind, value) {
         (Type::Object(attributes), Value::Map(entries)) => Value::Map(

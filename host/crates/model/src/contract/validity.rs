@@ -47,6 +47,7 @@ pub fn assert_plan_valid(
     problems
 }
 
+/// Compares a planned object with its configuration and its record, and collects the problems.
 struct Check<'p> {
     problems: &'p mut Vec<Problem>,
 }
@@ -56,6 +57,7 @@ impl Check<'_> {
         self.problems.push(Problem::new(path, message));
     }
 
+    /// Checks each attribute and nested block of a planned object.
     fn object(
         &mut self,
         shape: Shape<'_>,
@@ -75,6 +77,7 @@ impl Check<'_> {
             let path = path.then(PathStep::Attribute(name.clone()));
             self.attribute(attribute, prior.attribute(name), config, planned, &path);
         }
+
         for (name, nested) in shape.blocks() {
             let path = path.then(PathStep::Attribute(name.clone()));
             self.block(
@@ -87,6 +90,8 @@ impl Check<'_> {
         }
     }
 
+    /// Checks the planned value of one attribute. It must be the configured value, or the recorded
+    /// one if the provider considers the two equivalent, unless the provider computes it.
     fn attribute(
         &mut self,
         attribute: &Attribute,
@@ -101,6 +106,7 @@ impl Check<'_> {
             }
             return;
         }
+
         let is_computed_only = attribute.computed && !attribute.optional;
         if attribute.write_only {
             if !planned.is_null() {
@@ -109,7 +115,8 @@ impl Check<'_> {
             return;
         }
 
-        // The provider chooses the value of a computed attribute that the user cannot or does not set.
+        // The provider chooses the value of a computed attribute that the user cannot or does not
+        // set.
         if is_computed_only || (attribute.computed && config.is_null()) {
             return;
         }
@@ -141,6 +148,8 @@ impl Check<'_> {
         self.problem(path, message);
     }
 
+    /// Checks a nested attribute or block that is configured. The plan must have the same elements,
+    /// which are then checked one by one.
     fn nested(
         &mut self,
         nesting: Nesting,
@@ -202,6 +211,7 @@ impl Check<'_> {
         }
     }
 
+    /// Checks one object in a list or map of nested objects.
     fn element(
         &mut self,
         shape: Shape<'_>,
@@ -220,6 +230,7 @@ impl Check<'_> {
         }
     }
 
+    /// Checks the planned value of a nested block, which a provider may neither add nor remove.
     fn block(
         &mut self,
         nested: &NestedBlock,

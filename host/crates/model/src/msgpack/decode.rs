@@ -83,6 +83,7 @@ impl<'a> Reader<'a> {
         })
     }
 
+    /// Reads one value, which must be all of the input.
     fn whole(mut self, kind: &Type) -> Result<Value, CodecError> {
         let value = self.value(kind, 0)?;
         if !self.rest.is_empty() {
@@ -94,6 +95,7 @@ impl<'a> Reader<'a> {
         Ok(value)
     }
 
+    /// Reads the next value, of the type `kind`, which is nested `depth` levels deep.
     fn value(&mut self, kind: &Type, depth: usize) -> Result<Value, CodecError> {
         if depth > self.depth {
             return Err(CodecError::new(format!(
@@ -127,6 +129,7 @@ impl<'a> Reader<'a> {
         }
     }
 
+    /// Counts some values against the limit on their number.
     fn spend(&mut self, values: usize) -> Result<(), CodecError> {
         self.count = self
             .count
@@ -135,7 +138,8 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    /// Numbers are stored and shown without an exponent, so `1e9999` grows to 10,000 bytes.
+    /// Reads a number, and counts its expanded digits against the limit on values. Numbers are
+    /// stored and shown without an exponent, so `1e9999` grows to 10,000 bytes.
     fn counted_number(&mut self, marker: Marker) -> Result<Value, CodecError> {
         let before = self.rest.len();
         let value = self.number(marker)?;
@@ -146,6 +150,7 @@ impl<'a> Reader<'a> {
         Ok(value)
     }
 
+    /// Reads the number that starts with `marker`: an integer, a float or a decimal string.
     fn number(&mut self, marker: Marker) -> Result<Value, CodecError> {
         let integer = match marker {
             Marker::FixPos(integer) => i64::from(integer),
@@ -183,6 +188,8 @@ impl<'a> Reader<'a> {
             .map_err(|_| CodecError::new("a string is not valid UTF-8"))
     }
 
+    /// Reads the contents of the string or binary data that starts with `marker`. `kind` is the
+    /// expected type, for the error.
     fn bytes(&mut self, marker: Marker, kind: &Type) -> Result<&'a [u8], CodecError> {
         let length = match marker {
             Marker::FixStr(length) => usize::from(length),
@@ -194,6 +201,8 @@ impl<'a> Reader<'a> {
         self.take(length)
     }
 
+    /// Reads the elements of the list or set that starts with `marker`. `kind` is the collection's
+    /// type, for the error.
     fn elements(
         &mut self,
         marker: Marker,
@@ -212,6 +221,7 @@ impl<'a> Reader<'a> {
         Ok(elements)
     }
 
+    /// Reads the tuple that starts with `marker`, which must have one element for each of `kinds`.
     fn tuple(
         &mut self,
         marker: Marker,
@@ -233,6 +243,8 @@ impl<'a> Reader<'a> {
         Ok(Value::List(elements.collect::<Result<_, _>>()?))
     }
 
+    /// Reads the map that starts with `marker`, whose values have the type `element`. `kind` is the
+    /// map's type, for the error.
     fn map(
         &mut self,
         marker: Marker,
@@ -251,6 +263,8 @@ impl<'a> Reader<'a> {
         Ok(Value::Map(unique(entries)?.into_iter().collect()))
     }
 
+    /// Reads the object that starts with `marker`. It must have each attribute in `kinds` exactly
+    /// once, in any order.
     fn object(
         &mut self,
         marker: Marker,
@@ -265,6 +279,7 @@ impl<'a> Reader<'a> {
                 kinds.len()
             )));
         }
+
         // Fast path: if the sender kept the attributes in order, no name has to be decoded, looked
         // up or sorted.
         let mut expected = kinds.iter();
@@ -275,6 +290,7 @@ impl<'a> Reader<'a> {
             let (name, kind) = match expected.next().filter(|(name, _)| self.passes(name)) {
                 Some(expected) => expected,
                 None => {
+                    // From the first attribute out of order on, repetitions have to be looked for.
                     seen.get_or_insert_with(|| kinds.keys().take(index).collect());
                     let name = self.key()?;
                     let found = kinds.get_key_value(name);
@@ -300,6 +316,7 @@ impl<'a> Reader<'a> {
         Ok(Value::Map(attributes.into_iter().collect()))
     }
 
+    /// Reads a dynamic value, which is a pair of its type in JSON and the value itself.
     fn dynamic(&mut self, marker: Marker, kind: &Type, depth: usize) -> Result<Value, CodecError> {
         if self.array_length(marker, kind)? != 2 {
             return Err(CodecError::new(
@@ -314,7 +331,7 @@ impl<'a> Reader<'a> {
         value
     }
 
-    /// Skips the next key if it is this name in its shortest encoding.
+    /// Skips the next key if it is `name` in its shortest encoding, and returns whether it was.
     fn passes(&mut self, name: &str) -> bool {
         let after = match (self.rest, u8::try_from(name.len())) {
             ([marker, after @ ..], Ok(length @ ..32)) if *marker == 0xa0 | length => after,
@@ -330,7 +347,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Skips the next value if it is null.
+    /// Skips the next value if it is null, and returns whether it was.
     fn passes_null(&mut self) -> bool {
         let after = self.rest.strip_prefix(&[0xc0]);
         self.rest = after.unwrap_or(self.rest);
@@ -342,6 +359,8 @@ impl<'a> Reader<'a> {
         self.text(marker, &Type::String)
     }
 
+    /// Reads an extension with `length` bytes of data as an unknown value, and drops any
+    /// refinements.
     fn unknown(&mut self, length: usize) -> Result<Value, CodecError> {
         let [kind] = self.array::<1>()?;
         let refined = i8::from_be_bytes([kind]) == REFINED_UNKNOWN;
@@ -356,6 +375,7 @@ impl<'a> Reader<'a> {
         Ok(Value::Unknown)
     }
 
+    /// Reads the length of an extension's data. `None` if `marker` does not start an extension.
     fn extension_length(&mut self, marker: Marker) -> Result<Option<usize>, CodecError> {
         Ok(Some(match marker {
             Marker::FixExt1 => 1,
@@ -390,7 +410,8 @@ impl<'a> Reader<'a> {
         self.plausible(length, 2)
     }
 
-    /// Rejects a length that the rest of the input cannot hold.
+    /// Returns `length`, unless the rest of the input is too short for that many elements of at
+    /// least `least` bytes each.
     fn plausible(&self, length: usize, least: usize) -> Result<usize, CodecError> {
         if length > self.rest.len() / least {
             return Err(CodecError::new(format!(
@@ -401,6 +422,7 @@ impl<'a> Reader<'a> {
         Ok(length)
     }
 
+    /// Reads a big-endian length of this many bytes.
     fn length(&mut self, bytes: usize) -> Result<usize, CodecError> {
         Ok(self
             .take(bytes)?

@@ -21,6 +21,7 @@ pub fn encode(value: &Value, kind: &Type) -> Result<Vec<u8>, CodecError> {
     Ok(bytes)
 }
 
+/// Appends the MessagePack of a value of the type `kind`, which is nested `depth` levels deep.
 fn put(out: &mut Vec<u8>, value: &Value, kind: &Type, depth: usize) -> Result<(), CodecError> {
     if depth > MAX_DEPTH {
         return Err(CodecError::new(format!(

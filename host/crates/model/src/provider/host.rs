@@ -100,13 +100,13 @@ pub type Progress = Arc<dyn Fn(&str) + Send + Sync>;
 /// `validate`, `upgrade`, `call_function` and `configure` require a successful `configure` first.
 #[async_trait]
 pub trait Provider: Send + Sync {
-    /// Its schema.
+    /// The provider's schema.
     async fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure>;
 
     /// Checks a configured object (may hold unknowns).
     async fn validate(&self, subject: Subject<'_>, config: &Value) -> Called<()>;
 
-    /// Configures it. All its instances, present and future, get this configuration.
+    /// Configures the provider. All its instances, present and future, get this configuration.
     async fn configure(&self, config: &Value) -> Called<()>;
 
     /// Upgrades a stored object to the current schema version. It is called even if the versions
@@ -156,10 +156,10 @@ pub trait Provider: Send + Sync {
     /// Calls a function with arguments in the order of its parameters.
     async fn call_function(&self, name: &str, arguments: &[Value]) -> Called<Value>;
 
-    /// Asks it to finish its current work soon. It may ignore this.
+    /// Asks the provider to finish its current work soon. It may ignore the request.
     async fn stop(&self);
 
-    /// Ends its process, if it has one. A later call starts another.
+    /// Ends the provider's process, if it has one. A later call starts another.
     async fn shutdown(&self) {}
 
     /// Like [`Provider::apply`], with what the host has seen of the call. The engine calls this
@@ -193,8 +193,8 @@ pub trait Provider: Send + Sync {
         None
     }
 
-    /// The provider for calls about one address. A mock's answers depend on it. A real provider only
-    /// names it in the record of its activity.
+    /// The provider for calls about one address. A mock's answers depend on it. A real provider
+    /// only names it in the record of its activity.
     #[doc(hidden)]
     fn for_address(&self, _address: &Address) -> Option<Arc<dyn Provider>> {
         None
@@ -223,13 +223,13 @@ pub trait Provider: Send + Sync {
     #[doc(hidden)]
     fn set_instances(&self, _instances: InstanceAddresses) {}
 
-    /// Says which values of a configuration the specification marks as sensitive or ephemeral. It is called
-    /// before that configuration is validated.
+    /// Says which values of a configuration the specification marks as sensitive or ephemeral. It
+    /// is called before that configuration is validated.
     #[doc(hidden)]
     fn mark_sensitive(&self, _config: &Value, _paths: &[Path]) {}
 
-    /// Gives the host the configuration of a resource before its object is read or imported. A credential
-    /// in it is going to reach the provider, so it must not be masked in that read.
+    /// Gives the host the configuration of a resource before its object is read or imported. A
+    /// credential in it is going to reach the provider, so it must not be masked in that read.
     #[doc(hidden)]
     fn announce_config(&self, _config: &Value) {}
 
@@ -330,8 +330,8 @@ pub struct ObservedApply {
     /// Why the host cannot believe the reply. The change then counts as failed. An object that the
     /// provider returns is recorded, but its claim that the object is gone is not.
     pub doubt: Option<ProviderFailure>,
-    /// What has ended a create before the provider could reply. `reply` then has what the host knows:
-    /// the object that the provider saved last, or none if it has written nothing.
+    /// What has ended a create before the provider could reply. `reply` then has what the host
+    /// knows: the object that the provider saved last, or none if it has written nothing.
     pub crash: Option<ProviderFailure>,
     /// Whether a new object is known only by a name from the configuration. If its create fails, it
     /// may be one that existed before.
@@ -474,7 +474,8 @@ pub trait Providers: Send + Sync {
             .is_ok_and(|schema| schema.is_pure(data_source))
     }
 
-    /// Whether a pure data source gives the same result as in earlier runs. That of a mock does not.
+    /// Whether a pure data source gives the same result as in earlier runs. That of a mock does
+    /// not.
     #[doc(hidden)]
     fn repeats_results(&self, _binding: &ProviderBinding) -> bool {
         true

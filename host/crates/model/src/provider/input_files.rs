@@ -20,7 +20,7 @@ pub enum FileQuery {
 }
 
 impl FileQuery {
-    /// The path that it is about.
+    /// The path that the query is about.
     pub fn path(&self) -> &str {
         let (Self::Read(path) | Self::List(path) | Self::Stat(path) | Self::Lstat(path)) = self;
         path

@@ -67,6 +67,7 @@ impl Private {
         })
     }
 
+    /// Decodes bytes in the format of [`MARK`]. `None` if they lack the mark or are truncated.
     fn decode_marked(stored: &[u8]) -> Option<Self> {
         let (version, rest) = stored.strip_prefix(MARK)?.split_first_chunk()?;
         let (json, rest) = split_text(rest)?;
@@ -83,6 +84,8 @@ impl Private {
     }
 }
 
+/// Splits off a document that is prefixed with its length, and returns it with the bytes that
+/// follow.
 fn split_text(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     let (length, rest) = bytes.split_first_chunk()?;
     rest.split_at_checked(usize::try_from(u64::from_be_bytes(*length)).ok()?)

@@ -1,5 +1,6 @@
 //! What a schema says about the defaults and replacements of attributes. Plans come from the
-//! provider, so the host only shows this, and takes a default for the value that an older record lacks.
+//! provider, so the host only shows this, and takes a default for the value that an older record
+//! lacks.
 
 use std::collections::BTreeMap;
 

@@ -29,8 +29,8 @@ pub enum Relation {
     /// It is the identity of an object whose attributes change when this one is created, updated or
     /// deleted. The host records that change, so that it is not reported as drift.
     Alters,
-    /// It is an identity of this object that a deletion leaves in place. A template that is empty or
-    /// has only conditions stands for the whole object.
+    /// It is an identity of this object that a deletion leaves in place. A template that is empty
+    /// or has only conditions stands for the whole object.
     Keeps,
     /// It is the mark of the project that has adopted the object, which others must leave alone.
     Owner,

@@ -67,6 +67,8 @@ fn select<'v>(path: &Path, value: &'v Value, pattern: &str) -> Vec<(Path, &'v Va
     found
 }
 
+/// Adds to `found` the parts of `value`, which is at `path`, that the remaining `steps` of a
+/// pattern select. See [`select`] for the rules.
 fn descend<'v>(path: Path, value: &'v Value, steps: &[&str], found: &mut Vec<(Path, &'v Value)>) {
     match (value, steps) {
         (Value::Null, _) => {}
@@ -131,6 +133,7 @@ impl SensitiveRule {
                 .as_str()
                 .is_none_or(|found| found.eq_ignore_ascii_case(text))
         };
+
         let mut paths = Vec::new();
         for (path, part) in select(&Path::root(), object, &self.within) {
             if self

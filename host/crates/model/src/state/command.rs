@@ -3,7 +3,7 @@
 
 use super::TransactionRecord;
 
-/// Such a command.
+/// A command that changes records without changing objects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StateCommand {
     /// Records what was changed or deleted outside of pravo.
@@ -21,7 +21,7 @@ pub enum StateCommand {
 }
 
 impl StateCommand {
-    /// Its [`TransactionRecord::command`].
+    /// The name that the command's transactions have in [`TransactionRecord::command`].
     pub const fn name(self) -> &'static str {
         match self {
             Self::AcceptDrift => "drift --accept",
