@@ -71,12 +71,12 @@ pub struct AddressError {
 const MAX_SEGMENTS: usize = 256;
 
 /// Displays segments, optionally after an address.
-struct Segments<'a> {
+struct SegmentsDisplay<'a> {
     parent: Option<&'a Address>,
     segments: &'a [Segment],
 }
 
-impl fmt::Display for Segments<'_> {
+impl fmt::Display for SegmentsDisplay<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.parent.map_or("", Address::as_str))?;
         for (i, segment) in self.segments.iter().enumerate() {
@@ -100,7 +100,7 @@ impl Address {
     /// # Errors
     /// If there are no segments, or too many.
     pub fn from_segments(segments: &[Segment]) -> Result<Self, AddressError> {
-        let text = Segments {
+        let text = SegmentsDisplay {
             parent: None,
             segments,
         }
@@ -121,7 +121,7 @@ impl Address {
 
     /// The address of a direct child.
     pub fn below(&self, segment: &Segment) -> Self {
-        let child = Segments {
+        let child = SegmentsDisplay {
             parent: Some(self),
             segments: std::slice::from_ref(segment),
         };
@@ -435,7 +435,14 @@ mod tests {
                     let text = format!("{one}{two}{three}");
                     if is_plain(text.as_bytes()) {
                         let segments = parse(&text).unwrap();
-                        assert_eq!(Segments(None, &segments).to_string(), text);
+                        assert_eq!(
+                            SegmentsDisplay {
+                                parent: None,
+                                segments: &segments
+                            }
+                            .to_string(),
+                            text
+                        );
                         let address = segments.iter().fold(
                             None,
                             |above: Option<Address>, segment| match above {

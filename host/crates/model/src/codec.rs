@@ -33,7 +33,7 @@ pub const MAX_DEPTH: usize = 64;
 
 /// A value that cannot be encoded, or bytes that are not a value of the expected type.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}{problem}", place(.path))]
+#[error("{}{problem}", path_prefix(.path))]
 pub struct CodecError {
     /// The position in the value. The root path means the whole value.
     pub path: Path,
@@ -42,7 +42,7 @@ pub struct CodecError {
 }
 
 /// The start of an error's message: the path and a colon, or nothing for the whole value.
-fn place(path: &Path) -> String {
+fn path_prefix(path: &Path) -> String {
     if path.steps().is_empty() {
         String::new()
     } else {

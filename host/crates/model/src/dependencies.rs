@@ -87,14 +87,14 @@ impl Junction {
 }
 
 /// The first 16 bytes of a hash.
-fn short(hasher: &blake3::Hasher) -> [u8; 16] {
+fn short_hash(hasher: &blake3::Hasher) -> [u8; 16] {
     let mut short = [0; 16];
     hasher.finalize_xof().fill(&mut short);
     short
 }
 
 /// The hash that determines an address's position in the tree.
-fn place(address: &Address) -> u64 {
+fn position_hash(address: &Address) -> u64 {
     let mut hash = [0; 8];
     blake3::Hasher::new()
         .update(address.as_str().as_bytes())
@@ -117,11 +117,11 @@ fn is_in(addresses: &[Address], address: &Address) -> bool {
 }
 
 /// Splits sorted addresses into two halves.
-fn parted(addresses: &[Address], depth: u32) -> [Vec<Address>; 2] {
+fn split_in_halves(addresses: &[Address], depth: u32) -> [Vec<Address>; 2] {
     let (right, left) = addresses
         .iter()
         .cloned()
-        .partition(|address| side(place(address), depth) == 1);
+        .partition(|address| side(position_hash(address), depth) == 1);
     [left, right]
 }
 
@@ -134,7 +134,7 @@ impl Dependencies {
         Self::of_placed(
             addresses
                 .into_iter()
-                .map(|address| (place(&address), address))
+                .map(|address| (position_hash(&address), address))
                 .collect(),
             depth,
         )
@@ -210,7 +210,7 @@ impl Dependencies {
             }
         }
         Self(Set::Many(Arc::new(Junction {
-            id: JunctionId(short(&hasher)),
+            id: JunctionId(short_hash(&hasher)),
             length,
             halves,
         })))
@@ -221,7 +221,9 @@ impl Dependencies {
     fn halves(&self, depth: u32) -> [Self; 2] {
         match &self.0 {
             Set::Many(junction) => junction.halves.clone(),
-            Set::Few(addresses) => parted(addresses, depth).map(|half| Self(Set::Few(half.into()))),
+            Set::Few(addresses) => {
+                split_in_halves(addresses, depth).map(|half| Self(Set::Few(half.into())))
+            }
         }
     }
 
@@ -256,7 +258,7 @@ impl Dependencies {
                 Set::Few(addresses) => return is_in(addresses, address),
                 Set::Many(junction) => {
                     let [left, right] = &junction.halves;
-                    let place = *place.get_or_insert_with(|| self::place(address));
+                    let place = *place.get_or_insert_with(|| self::position_hash(address));
                     at = if side(place, depth) == 0 { left } else { right };
                     depth += 1;
                 }
@@ -317,10 +319,11 @@ impl Dependencies {
             right.union_at(&other_right, depth + 1),
         ];
         // If one side adds nothing, reuse the other so that it stays shared.
-        let is = |set: &Self| matches!(&set.0, Set::Many(junction) if junction.halves == halves);
+        let has_same_halves =
+            |set: &Self| matches!(&set.0, Set::Many(junction) if junction.halves == halves);
         [self, other]
             .into_iter()
-            .find(|set| is(set))
+            .find(|set| has_same_halves(set))
             .cloned()
             .unwrap_or_else(|| Self::joined(halves))
     }
@@ -329,7 +332,7 @@ impl Dependencies {
     #[must_use]
     pub fn without(&self, address: &Address) -> Self {
         if self.contains(address) {
-            self.without_at(address, place(address), 0)
+            self.without_at(address, position_hash(address), 0)
         } else {
             self.clone()
         }

@@ -13,7 +13,7 @@ use serde_json::{Map, Value as Json};
 
 use crate::codec::{CodecError, MAX_DEPTH, excerpt};
 use crate::{Name, Number, PathStep, Type, Value};
-pub(crate) use types::Spelled;
+pub(crate) use types::ProtocolForm;
 pub use types::{decode_type, decode_type_bytes, encode_type};
 
 /// Encodes a value as JSON. Null attributes are left out, which keeps wide but mostly unset objects
@@ -23,7 +23,7 @@ pub use types::{decode_type, decode_type_bytes, encode_type};
 /// If something is unknown, does not match the type or is nested too deeply.
 pub fn encode_bytes(value: &Value, kind: &Type) -> Result<Vec<u8>, CodecError> {
     let mut text = Vec::new();
-    put(&mut text, value, kind, 0)?;
+    put_value(&mut text, value, kind, 0)?;
     Ok(text)
 }
 
@@ -90,7 +90,12 @@ fn parse_at(text: &str, depth: usize, split: usize) -> serde_json::Result<Json> 
 }
 
 /// Appends the JSON of a value of the type `kind`, which is nested `depth` levels deep.
-fn put(out: &mut Vec<u8>, value: &Value, kind: &Type, depth: usize) -> Result<(), CodecError> {
+fn put_value(
+    out: &mut Vec<u8>,
+    value: &Value,
+    kind: &Type,
+    depth: usize,
+) -> Result<(), CodecError> {
     check_depth(depth)?;
     match (value, kind) {
         (Value::Null, _) => out.extend(b"null"),
@@ -98,9 +103,9 @@ fn put(out: &mut Vec<u8>, value: &Value, kind: &Type, depth: usize) -> Result<()
         (value, Type::Dynamic) => {
             let implied = Type::implied(value);
             out.extend(b"{\"value\":");
-            put(out, value, &implied, depth + 1)?;
+            put_value(out, value, &implied, depth + 1)?;
             out.extend(b",\"type\":");
-            put_json(out, &Spelled(&implied))?;
+            put_json(out, &ProtocolForm(&implied))?;
             out.push(b'}');
         }
         (Value::Bool(truth), Type::Bool) => {
@@ -154,7 +159,8 @@ fn put_elements<'a>(
         if index > 0 {
             out.push(b',');
         }
-        put(out, value, kind, depth + 1).map_err(|error| error.below(PathStep::Index(index)))?;
+        put_value(out, value, kind, depth + 1)
+            .map_err(|error| error.below(PathStep::Index(index)))?;
     }
     out.push(b']');
     Ok(())
@@ -173,7 +179,7 @@ fn put_entry(
     }
     put_json(out, name)?;
     out.push(b':');
-    put(out, value, kind, depth + 1)
+    put_value(out, value, kind, depth + 1)
 }
 
 /// Decodes JSON that is nested `depth` levels deep as a value of the type `kind`.

@@ -32,11 +32,11 @@ struct Placeholder {
     /// Whether the path starts at the element of the collection.
     is_in_element: bool,
     path: Vec<String>,
-    form: Form,
+    form: PlaceholderForm,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-enum Form {
+enum PlaceholderForm {
     Required,
     Optional,
     Trimmed,
@@ -187,7 +187,7 @@ impl KeyTemplate {
     }
 }
 
-impl Form {
+impl PlaceholderForm {
     /// What a value adds to the key. `None` if the template does not apply.
     fn apply<'t>(&self, text: &'t str) -> Option<&'t str> {
         match self {
@@ -203,19 +203,19 @@ impl Form {
 }
 
 /// Splits the text between a placeholder's braces into its path and its filter or condition.
-fn split_form(placeholder: &str) -> Result<(&str, Form), String> {
+fn split_form(placeholder: &str) -> Result<(&str, PlaceholderForm), String> {
     if let Some((path, value)) = placeholder.split_once('=') {
         return Ok(match path.strip_suffix('!') {
-            Some(path) => (path, Form::Different(value.to_owned())),
-            None => (path, Form::Equal(value.to_owned())),
+            Some(path) => (path, PlaceholderForm::Different(value.to_owned())),
+            None => (path, PlaceholderForm::Equal(value.to_owned())),
         });
     }
     match (placeholder.split_once(':'), placeholder.strip_suffix('?')) {
-        (Some((path, "trim")), _) => Ok((path, Form::Trimmed)),
-        (Some((path, "parent")), _) => Ok((path, Form::Parent)),
+        (Some((path, "trim")), _) => Ok((path, PlaceholderForm::Trimmed)),
+        (Some((path, "parent")), _) => Ok((path, PlaceholderForm::Parent)),
         (Some(_), _) => Err("has a filter other than trim or parent".to_owned()),
-        (None, Some(path)) => Ok((path, Form::Optional)),
-        (None, None) => Ok((placeholder, Form::Required)),
+        (None, Some(path)) => Ok((path, PlaceholderForm::Optional)),
+        (None, None) => Ok((placeholder, PlaceholderForm::Required)),
     }
 }
 

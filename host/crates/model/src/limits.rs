@@ -82,7 +82,7 @@ impl Limit {
 
     /// The limit's name in messages and in the documentation.
     pub fn name(self) -> &'static str {
-        self.row().name
+        self.definition().name
     }
 
     /// The environment variable that sets the limit.
@@ -94,7 +94,7 @@ impl Limit {
     }
 
     /// The limit's name, unit, default and maximum.
-    fn row(self) -> LimitDefinition {
+    fn definition(self) -> LimitDefinition {
         const MIB: u64 = 1 << 20;
         let (name, unit, default, maximum) = match self {
             Limit::Memory => ("memory", Unit::Bytes, 256 * MIB, 4096 * MIB),
@@ -128,7 +128,7 @@ pub struct Limits([u64; Limit::ALL.len()]);
 
 impl Default for Limits {
     fn default() -> Self {
-        Self(Limit::ALL.map(|limit| limit.row().default))
+        Self(Limit::ALL.map(|limit| limit.definition().default))
     }
 }
 
@@ -168,7 +168,7 @@ impl Limits {
     #[must_use]
     pub fn with(mut self, limit: Limit, value: u64) -> Self {
         if let Some(place) = self.0.get_mut(limit as usize) {
-            *place = value.clamp(1, limit.row().maximum);
+            *place = value.clamp(1, limit.definition().maximum);
         }
         self
     }
@@ -179,7 +179,7 @@ impl Limits {
     pub fn for_apply(self, seconds: Option<u64>) -> Self {
         let LimitDefinition {
             default, maximum, ..
-        } = Limit::WallClock.row();
+        } = Limit::WallClock.definition();
         let asked = seconds.unwrap_or(0).saturating_mul(1_000).min(maximum);
         let wall_clock = self.get(Limit::WallClock).max(asked);
         let cpu_time = self.get(Limit::CpuTime) * asked.max(default) / default;
@@ -243,7 +243,7 @@ impl Limits {
 
 /// Parses the value of a limit's variable, with an optional unit. The error says what is expected.
 fn parse(limit: Limit, text: &str) -> Result<u64, String> {
-    let LimitDefinition { unit, maximum, .. } = limit.row();
+    let LimitDefinition { unit, maximum, .. } = limit.definition();
     let units: &[(&str, u64)] = match unit {
         Unit::Bytes => &[
             ("KiB", 1 << 10),
@@ -312,7 +312,7 @@ impl fmt::Display for Exceeded {
             unit,
             maximum,
             ..
-        } = self.limit.row();
+        } = self.limit.definition();
         let bytes = if unit == Unit::Bytes
             && show(unit, self.value)
                 .bytes()
@@ -413,7 +413,12 @@ mod tests {
         ))
         .unwrap();
         for limit in Limit::ALL {
-            let (name, unit, default, _) = limit.row();
+            let LimitDefinition {
+                name,
+                unit,
+                default,
+                ..
+            } = limit.definition();
             let row = format!(
                 "| {name} | `{}` | `{}` |",
                 limit.variable(),

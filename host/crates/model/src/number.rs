@@ -11,10 +11,10 @@ use num_traits::ToPrimitive;
 /// An exact number of any size and precision, like Terraform's `number`. Spelling does not matter
 /// (`1.0` equals `1`), and equality, ordering and hashing agree.
 #[derive(Clone, Debug, Eq)]
-pub struct Number(Form);
+pub struct Number(Representation);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Form {
+enum Representation {
     Integer(i64),
     /// Normalised, and not an integer that fits `i64`.
     Decimal(BigDecimal),
@@ -40,9 +40,9 @@ impl Number {
         if decimal.as_bigint_and_exponent().1 <= 0
             && let Some(integer) = decimal.to_i64()
         {
-            return Self(Form::Integer(integer));
+            return Self(Representation::Integer(integer));
         }
-        Self(Form::Decimal(decimal))
+        Self(Representation::Decimal(decimal))
     }
 
     /// Like [`Number::from_decimal`], but returns `None` if the number has a digit more than 10,000
@@ -60,11 +60,14 @@ impl Number {
     /// output only.
     #[must_use]
     pub fn with_decimal_places(&self, places: u16) -> Self {
-        Self(Form::Padded(Box::new(self.unpadded().clone()), places))
+        Self(Representation::Padded(
+            Box::new(self.unpadded().clone()),
+            places,
+        ))
     }
 
     fn unpadded(&self) -> &Self {
-        if let Form::Padded(number, _) = &self.0 {
+        if let Representation::Padded(number, _) = &self.0 {
             number
         } else {
             self
@@ -79,27 +82,27 @@ impl Number {
     /// The value as `i64`, if it is one.
     pub fn as_i64(&self) -> Option<i64> {
         match &self.0 {
-            Form::Integer(integer) => Some(*integer),
-            Form::Decimal(_) => None,
-            Form::Padded(number, _) => number.as_i64(),
+            Representation::Integer(integer) => Some(*integer),
+            Representation::Decimal(_) => None,
+            Representation::Padded(number, _) => number.as_i64(),
         }
     }
 
     /// The nearest binary float.
     pub fn to_f64(&self) -> f64 {
         match &self.0 {
-            Form::Integer(integer) => *integer as f64,
-            Form::Decimal(decimal) => decimal.to_f64().unwrap_or(f64::NAN),
-            Form::Padded(number, _) => number.to_f64(),
+            Representation::Integer(integer) => *integer as f64,
+            Representation::Decimal(decimal) => decimal.to_f64().unwrap_or(f64::NAN),
+            Representation::Padded(number, _) => number.to_f64(),
         }
     }
 
     /// The exact decimal.
     pub fn to_decimal(&self) -> BigDecimal {
         match &self.0 {
-            Form::Integer(integer) => BigDecimal::from(*integer),
-            Form::Decimal(decimal) => decimal.clone(),
-            Form::Padded(number, _) => number.to_decimal(),
+            Representation::Integer(integer) => BigDecimal::from(*integer),
+            Representation::Decimal(decimal) => decimal.clone(),
+            Representation::Padded(number, _) => number.to_decimal(),
         }
     }
 
@@ -107,7 +110,7 @@ impl Number {
     /// `i64`.
     pub(crate) fn places(&self) -> usize {
         match &self.unpadded().0 {
-            Form::Decimal(decimal) => {
+            Representation::Decimal(decimal) => {
                 usize::try_from(decimal.fractional_digit_count().unsigned_abs())
                     .unwrap_or(usize::MAX)
             }
@@ -118,16 +121,16 @@ impl Number {
     /// Whether the number is an integer of any size.
     pub fn is_integer(&self) -> bool {
         match &self.0 {
-            Form::Integer(_) => true,
-            Form::Decimal(decimal) => decimal.is_integer(),
-            Form::Padded(number, _) => number.is_integer(),
+            Representation::Integer(_) => true,
+            Representation::Decimal(decimal) => decimal.is_integer(),
+            Representation::Padded(number, _) => number.is_integer(),
         }
     }
 }
 
 impl From<i64> for Number {
     fn from(integer: i64) -> Self {
-        Self(Form::Integer(integer))
+        Self(Representation::Integer(integer))
     }
 }
 
@@ -136,7 +139,7 @@ impl FromStr for Number {
 
     fn from_str(text: &str) -> Result<Self, NumberError> {
         if let Ok(integer) = text.parse::<i64>() {
-            return Ok(Self(Form::Integer(integer)));
+            return Ok(Self(Representation::Integer(integer)));
         }
         let error = || NumberError(text.chars().take(80).collect());
         if text.len() > MAX_LENGTH {
@@ -157,9 +160,9 @@ impl fmt::Display for Number {
     /// Plain decimal, no exponent, no trailing zeros unless they were requested.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.0 {
-            Form::Integer(integer) => integer.fmt(f),
-            Form::Decimal(decimal) => f.write_str(&decimal.to_plain_string()),
-            Form::Padded(number, places) => {
+            Representation::Integer(integer) => integer.fmt(f),
+            Representation::Decimal(decimal) => f.write_str(&decimal.to_plain_string()),
+            Representation::Padded(number, places) => {
                 let decimal = number.to_decimal();
                 f.write_str(
                     &decimal
@@ -180,9 +183,9 @@ impl PartialEq for Number {
 impl Hash for Number {
     fn hash<H: Hasher>(&self, state: &mut H) {
         match &self.0 {
-            Form::Integer(integer) => integer.hash(state),
-            Form::Decimal(decimal) => decimal.hash(state),
-            Form::Padded(number, _) => number.hash(state),
+            Representation::Integer(integer) => integer.hash(state),
+            Representation::Decimal(decimal) => decimal.hash(state),
+            Representation::Padded(number, _) => number.hash(state),
         }
     }
 }
@@ -196,7 +199,7 @@ impl PartialOrd for Number {
 impl Ord for Number {
     fn cmp(&self, other: &Self) -> Ordering {
         match (&self.0, &other.0) {
-            (Form::Integer(a), Form::Integer(b)) => a.cmp(b),
+            (Representation::Integer(a), Representation::Integer(b)) => a.cmp(b),
             _ => self.to_decimal().cmp(&other.to_decimal()),
         }
     }

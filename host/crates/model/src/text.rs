@@ -36,7 +36,7 @@ fn escape(text: &str, limit: usize, keep: impl Fn(char) -> bool) -> String {
             shown.push_str(CUT);
             break;
         }
-        if (c.is_control() || is_direction(c)) && !keep(c) {
+        if (c.is_control() || disguises_text(c)) && !keep(c) {
             // Writing to a string cannot fail.
             let _ = write!(shown, "{}", c.escape_default());
         } else {
@@ -53,7 +53,7 @@ pub fn turns_direction(c: char) -> bool {
 
 /// Whether a character changes the text direction or starts a new line, which can make one string
 /// look like another.
-fn is_direction(c: char) -> bool {
+fn disguises_text(c: char) -> bool {
     turns_direction(c) || matches!(c, '\u{2028}' | '\u{2029}')
 }
 

@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use super::{Denial, Host};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Scope {
+enum AddressScope {
     Public,
     /// Loopback, private networks, and whatever else is not routed on the internet.
     Private,
@@ -14,26 +14,26 @@ enum Scope {
 }
 
 /// Whether an IPv4 address is public, private or forbidden.
-fn scope_v4(address: Ipv4Addr) -> Scope {
+fn scope_v4(address: Ipv4Addr) -> AddressScope {
     match address.octets() {
         [169, 254, ..]
         | [224..=239 | 255, ..]
         | [100, 100, 100, 200]
         | [168, 63, 129, 16]
-        | [192, 0, 0, 192] => Scope::Forbidden,
+        | [192, 0, 0, 192] => AddressScope::Forbidden,
         [0 | 10 | 127 | 240.., ..]
         | [100, 64..=127, ..]
         | [172, 16..=31, ..]
         | [192, 168, ..]
         | [192, 0, 0, _]
-        | [198, 18 | 19, ..] => Scope::Private,
-        _ => Scope::Public,
+        | [198, 18 | 19, ..] => AddressScope::Private,
+        _ => AddressScope::Public,
     }
 }
 
 /// Whether an IPv6 address is public, private or forbidden. One that embeds an IPv4 address is
 /// judged by that address.
-fn scope_v6(address: Ipv6Addr) -> Scope {
+fn scope_v6(address: Ipv6Addr) -> AddressScope {
     let embedded =
         |high: u16, low: u16| scope_v4(Ipv4Addr::from_bits(u32::from(high) << 16 | u32::from(low)));
     match address.segments() {
@@ -43,11 +43,11 @@ fn scope_v6(address: Ipv6Addr) -> Scope {
         | [0x2002, high, low, ..] => embedded(high, low),
         [0xfe80..=0xfebf | 0xff00.., ..]
         | [0xfd00, 0xec2, ..]
-        | [0xfd20, 0xce, 0, 0, 0, 0, 0, 0x254] => Scope::Forbidden,
+        | [0xfd20, 0xce, 0, 0, 0, 0, 0, 0x254] => AddressScope::Forbidden,
         // A Teredo tunnel can end anywhere.
-        [0x2001, 0, ..] => Scope::Private,
-        [0x2000..=0x3fff, ..] => Scope::Public,
-        _ => Scope::Private,
+        [0x2001, 0, ..] => AddressScope::Private,
+        [0x2000..=0x3fff, ..] => AddressScope::Public,
+        _ => AddressScope::Private,
     }
 }
 
@@ -67,9 +67,9 @@ impl Host {
             IpAddr::V6(address) => scope_v6(address),
         };
         match scope {
-            Scope::Forbidden => Err(Denial::ForbiddenAddress(address)),
-            Scope::Private if !private => Err(Denial::PrivateAddress(self.clone(), address)),
-            Scope::Private | Scope::Public => Ok(()),
+            AddressScope::Forbidden => Err(Denial::ForbiddenAddress(address)),
+            AddressScope::Private if !private => Err(Denial::PrivateAddress(self.clone(), address)),
+            AddressScope::Private | AddressScope::Public => Ok(()),
         }
     }
 }

@@ -10,7 +10,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::aws_apis::Api;
+use super::aws_apis::AwsApi;
 use super::{Denial, Host, SecretSource};
 
 const ANY: &str = "*";
@@ -108,15 +108,15 @@ impl AwsAccess {
         let endpoint = Endpoint::of(host.name());
         let asked = authorization.and_then(AwsScope::of_placeholder);
         let scope = match (asked, endpoint) {
-            (Some(asked), _) => asked.at(host)?,
+            (Some(asked), _) => asked.check_host(host)?,
             (
                 None,
                 Some(Endpoint {
                     service, region, ..
                 }),
             ) => AwsScope::new(service, region.unwrap_or(GLOBAL_REGION)),
-            (None, None) => only(&self.services)
-                .zip(only(&self.regions))
+            (None, None) => single_name(&self.services)
+                .zip(single_name(&self.regions))
                 .map(|(service, region)| AwsScope::new(service, region))
                 .ok_or_else(|| {
                     Denial::AwsScope(format!(
@@ -147,7 +147,7 @@ pub(super) fn is_name(name: &str) -> bool {
 }
 
 /// The single name in a set. `None` if there are several, or if it is `*`.
-fn only(names: &BTreeSet<String>) -> Option<&str> {
+fn single_name(names: &BTreeSet<String>) -> Option<&str> {
     names
         .first()
         .map(String::as_str)
@@ -179,7 +179,7 @@ impl AwsScope {
 
     /// Returns this scope, which a request has chosen, unless `host` is an endpoint of AWS for
     /// another service or region.
-    pub(super) fn at(self, host: &Host) -> Result<Self, Denial> {
+    pub(super) fn check_host(self, host: &Host) -> Result<Self, Denial> {
         if Endpoint::of(host.name()).is_none_or(|endpoint| endpoint.accepts(&self)) {
             return Ok(self);
         }
@@ -201,7 +201,7 @@ impl AwsScope {
 }
 
 /// What a request is signed for, and what its host says about the server.
-pub(super) struct Signed {
+pub(super) struct SigningTarget {
     pub(super) scope: AwsScope,
     pub(super) host: HostKind,
     pub(super) has_bucket_in_host: bool,
@@ -217,7 +217,7 @@ pub(super) enum HostKind {
     Other,
 }
 
-impl Signed {
+impl SigningTarget {
     /// Classifies the `host` of a request that is signed for `scope`. `grant` is the grant that
     /// includes the host.
     pub(super) fn new(scope: AwsScope, host: &Host, grant: &Host) -> Self {
@@ -304,7 +304,7 @@ impl<'a> Endpoint<'a> {
     /// newer than the table is left to check the service itself, since signing names often differ
     /// from labels.
     fn accepts(&self, scope: &AwsScope) -> bool {
-        let is_new = || self.is_shared && !Api::all().any(|api| api.is_at(&self.prefix));
+        let is_new = || self.is_shared && !AwsApi::all().any(|api| api.is_at(&self.prefix));
         (self.service == scope.service || self.is_listed_for(scope) || is_new())
             && self.region.is_none_or(|region| region == scope.region)
     }
@@ -323,7 +323,7 @@ impl<'a> Endpoint<'a> {
         } else {
             &self.prefix
         };
-        Api::signed_as(&scope.service).any(|api| api.is_at(prefix))
+        AwsApi::signed_as(&scope.service).any(|api| api.is_at(prefix))
     }
 }
 

@@ -184,7 +184,7 @@ impl fmt::Display for Action {
 
 #[cfg(test)]
 mod tests {
-    use super::super::aws_apis::Api;
+    use super::super::aws_apis::AwsApi;
     use super::*;
 
     #[test]
@@ -192,7 +192,7 @@ mod tests {
         for entry in [WITHOUT_EFFECTS, WITH_EFFECTS, ISSUING, NOT_ISSUING].concat() {
             let action = Action::parse(entry).unwrap();
             assert!(
-                Api::signed_as(&action.service).any(|api| api.name() == action.service),
+                AwsApi::signed_as(&action.service).any(|api| api.name() == action.service),
                 "{entry}"
             );
         }

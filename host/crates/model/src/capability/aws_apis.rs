@@ -7,16 +7,16 @@ use std::sync::LazyLock;
 
 use super::aws_actions::Action;
 
-static APIS: LazyLock<Vec<Api>> = LazyLock::new(|| {
+static APIS: LazyLock<Vec<AwsApi>> = LazyLock::new(|| {
     include_str!("aws_apis.txt")
         .split("\n= ")
         .skip(1)
-        .filter_map(Api::parse)
+        .filter_map(AwsApi::parse)
         .collect()
 });
 
 /// One API. Several may share a signing name, even with different protocols.
-pub(super) struct Api {
+pub(super) struct AwsApi {
     signing_names: &'static str,
     hosts: &'static str,
     target: &'static str,
@@ -26,7 +26,7 @@ pub(super) struct Api {
 }
 
 /// The parts of a request by which a REST API selects an operation.
-pub(super) struct Resource<'a> {
+pub(super) struct RestRequest<'a> {
     pub(super) method: &'a str,
     /// Decoded, and without empty ones.
     pub(super) segments: Vec<Cow<'a, str>>,
@@ -44,7 +44,7 @@ pub(super) struct Route {
     conditions: &'static str,
 }
 
-impl Api {
+impl AwsApi {
     /// Parses one section of the table: a header line, followed by a line for each REST path.
     fn parse(section: &'static str) -> Option<Self> {
         let (header, routes) = section.split_once('\n').unwrap_or((section, ""));
@@ -71,8 +71,8 @@ impl Api {
 
     /// The REST APIs that can hand out credentials, with only the paths that do.
     pub(super) fn issuing() -> impl Iterator<Item = &'static Self> {
-        static ISSUING: LazyLock<Vec<Api>> =
-            LazyLock::new(|| Api::all().flat_map(Api::issuing_paths).collect());
+        static ISSUING: LazyLock<Vec<AwsApi>> =
+            LazyLock::new(|| AwsApi::all().flat_map(AwsApi::issuing_paths).collect());
         ISSUING.iter()
     }
 
@@ -111,7 +111,7 @@ impl Api {
 
     /// The most specific operations of this API that match a request. There are several if it is
     /// unclear which the server would choose.
-    pub(super) fn routes(&self, resource: &Resource<'_>) -> Vec<Route> {
+    pub(super) fn routes(&self, resource: &RestRequest<'_>) -> Vec<Route> {
         let matching: Vec<_> = self
             .routes
             .lines()
@@ -128,7 +128,7 @@ impl Api {
 impl Route {
     /// The operations in one line of the table that match a request. A line is `PATH[?CONDITIONS]`,
     /// followed by entries `METHOD=Operation`.
-    fn matching(line: &'static str, resource: &Resource<'_>) -> Vec<Self> {
+    fn matching(line: &'static str, resource: &RestRequest<'_>) -> Vec<Self> {
         let (pattern, operations) = line.split_once(' ').unwrap_or_default();
         let (path, conditions) = pattern.split_once('?').unwrap_or((pattern, ""));
         if !matches_path(words(path, '/'), &resource.segments)
@@ -179,7 +179,7 @@ impl Route {
     }
 }
 
-impl Resource<'_> {
+impl RestRequest<'_> {
     /// Whether the request meets a condition of a route. `@name` needs a header, `name=value` needs
     /// a parameter exactly once with that value, and `name` needs a parameter with any value.
     fn meets(&self, condition: &str) -> bool {

@@ -1,8 +1,8 @@
 //! Decides which requests of Terraform's AWS providers the gateway signs again: those that were
 //! signed with the placeholder, and nothing else.
 
-use super::aws::{HostKind, Signed};
-use super::aws_apis::Api;
+use super::aws::{HostKind, SigningTarget};
+use super::aws_apis::AwsApi;
 use super::{AwsScope, Denial, Host, HttpRequest};
 
 /// The ID of the access key that a provider gets instead of the real one. It has the length of a
@@ -56,13 +56,14 @@ impl HttpRequest<'_> {
                 "it is not signed with the placeholder key that pravo gave the provider".to_owned(),
             );
         };
-        let Signed { scope, host, .. } = Signed::new(scope.at(self.host)?, self.host, grant);
+        let SigningTarget { scope, host, .. } =
+            SigningTarget::new(scope.check_host(self.host)?, self.host, grant);
 
         // Only buckets have names below a custom endpoint. Within AWS's domains, `compute` or
         // `execute-api` lead to anybody's servers.
         let is_foreign = match host {
             HostKind::Service => false,
-            HostKind::Customer => Api::signed_as(&scope.service).next().is_none(),
+            HostKind::Customer => AwsApi::signed_as(&scope.service).next().is_none(),
             HostKind::Other => grant.is_wildcard() && !scope.is_s3(),
         };
         if is_foreign {

@@ -9,9 +9,9 @@ use std::borrow::Cow;
 
 use percent_encoding::percent_decode;
 
-use super::aws::{HostKind, Signed};
+use super::aws::{HostKind, SigningTarget};
 use super::aws_actions::{Action, Preview};
-use super::aws_apis::{Api, Resource};
+use super::aws_apis::{AwsApi, RestRequest};
 use super::{Denial, Grants, HttpRequest};
 
 const TARGET: &str = "x-amz-target";
@@ -20,13 +20,13 @@ const FORM: &str = "application/x-www-form-urlencoded";
 /// A request that is signed for AWS.
 pub(super) struct AwsRequest<'a> {
     request: &'a HttpRequest<'a>,
-    signed: Signed,
+    signed: SigningTarget,
     /// The APIs with its signing name. There are none if the service is newer than the table.
-    apis: Vec<&'static Api>,
+    apis: Vec<&'static AwsApi>,
 }
 
 /// What a request does.
-struct Meaning {
+struct RequestMeaning {
     /// The actions that it may run, the most likely first. A path that is newer than the table has
     /// none.
     actions: Vec<Action>,
@@ -35,10 +35,10 @@ struct Meaning {
 }
 
 impl<'a> AwsRequest<'a> {
-    pub(super) fn new(request: &'a HttpRequest<'a>, signed: Signed) -> Self {
+    pub(super) fn new(request: &'a HttpRequest<'a>, signed: SigningTarget) -> Self {
         Self {
             request,
-            apis: Api::signed_as(&signed.scope.service).collect(),
+            apis: AwsApi::signed_as(&signed.scope.service).collect(),
             signed,
         }
     }
@@ -58,7 +58,7 @@ impl<'a> AwsRequest<'a> {
     /// Checks that the request is a read, or that its action is approved. The error holds the
     /// action that needs approval, if that is known.
     pub(super) fn check_read(&self, grants: &Grants) -> Result<(), Option<Action>> {
-        let Meaning {
+        let RequestMeaning {
             actions,
             looks_like_read,
         } = self.meaning().ok_or(None)?;
@@ -90,7 +90,7 @@ impl<'a> AwsRequest<'a> {
             )));
         }
         match self
-            .mentioned()
+            .mentioned_actions()
             .into_iter()
             .find(|action| action.issues_credentials() && !self.is_approved(action, grants))
         {
@@ -134,7 +134,7 @@ impl<'a> AwsRequest<'a> {
 
     /// Which actions the request may run, and whether it looks like a read. `None` if the request
     /// is ambiguous, or does not follow a protocol of its service.
-    fn meaning(&self) -> Option<Meaning> {
+    fn meaning(&self) -> Option<RequestMeaning> {
         let HttpRequest {
             method,
             path,
@@ -173,10 +173,10 @@ impl<'a> AwsRequest<'a> {
             cbor_operation(path),
         ) {
             ([name], [], [], None) if has_no_input && (takes_forms || self.apis.is_empty()) => {
-                self.named(name, true)
+                self.meaning_of_name(name, true)
             }
             ([], [name], [], None) if is_call && path == "/" && content_type == FORM => {
-                self.named_if(takes_forms, name)
+                self.meaning_if_supported(takes_forms, name)
             }
             ([], [], [target], None)
                 if is_call
@@ -186,14 +186,14 @@ impl<'a> AwsRequest<'a> {
                 let (api, name) = target
                     .rsplit_once('.')
                     .filter(|(api, _)| api.split(['.', '_']).all(is_word))?;
-                self.named_if(self.has_target(api), name)
+                self.meaning_if_supported(self.has_target(api), name)
             }
             ([], [], [], Some((api, name))) if is_call && content_type == "application/cbor" => {
-                self.named_if(self.has_target(api), name)
+                self.meaning_if_supported(self.has_target(api), name)
             }
-            ([], [], [], None) => Some(self.by_path(
+            ([], [], [], None) => Some(self.meaning_of_path(
                 has_no_input,
-                is_json_or_empty(&content_type) && method == "POST" && body.is_some(),
+                is_json_xml_or_empty(&content_type) && method == "POST" && body.is_some(),
             )),
             _ => None,
         }
@@ -202,9 +202,9 @@ impl<'a> AwsRequest<'a> {
     /// The meaning of a request that names its action, if the service `has_protocol` that the
     /// request uses. The action of a service that is newer than the table can be approved too, but
     /// its name is not trusted.
-    fn named_if(&self, has_protocol: bool, name: &str) -> Option<Meaning> {
+    fn meaning_if_supported(&self, has_protocol: bool, name: &str) -> Option<RequestMeaning> {
         if has_protocol || self.apis.is_empty() {
-            self.named(name, has_protocol)
+            self.meaning_of_name(name, has_protocol)
         } else {
             None
         }
@@ -212,7 +212,7 @@ impl<'a> AwsRequest<'a> {
 
     /// The meaning of a request that names its action. Unless `is_trusted`, it never looks like a
     /// read. `None` if the name is malformed.
-    fn named(&self, name: &str, is_trusted: bool) -> Option<Meaning> {
+    fn meaning_of_name(&self, name: &str, is_trusted: bool) -> Option<RequestMeaning> {
         let action =
             Some(Action::new(&self.signed.scope.service, name)).filter(Action::is_well_formed)?;
         let reads = action.has_reading_verb()
@@ -220,7 +220,7 @@ impl<'a> AwsRequest<'a> {
             || action
                 .preview()
                 .is_some_and(|preview| self.asks_for(preview));
-        Some(Meaning {
+        Some(RequestMeaning {
             looks_like_read: is_trusted && reads,
             actions: vec![action],
         })
@@ -229,9 +229,9 @@ impl<'a> AwsRequest<'a> {
     /// The meaning of a request to a REST API. It looks like a read if it `has_no_input`, or if it
     /// is a plain `POST` to a server that is not a customer's, and all the operations that match
     /// have a reading verb.
-    fn by_path(&self, has_no_input: bool, is_plain_post: bool) -> Meaning {
+    fn meaning_of_path(&self, has_no_input: bool, is_plain_post: bool) -> RequestMeaning {
         let resource = self.resource(self.request.path, self.signed.has_bucket_in_host);
-        let actions = routed(self.apis.iter().copied(), &resource);
+        let actions = routed_actions(self.apis.iter().copied(), &resource);
         let may_climb = resource
             .segments
             .iter()
@@ -240,7 +240,7 @@ impl<'a> AwsRequest<'a> {
             && !may_climb
             && self.signed.host != HostKind::Customer
             && !actions.is_empty();
-        Meaning {
+        RequestMeaning {
             looks_like_read: has_no_input
                 || (is_posted_read && actions.iter().all(Action::has_reading_verb)),
             actions,
@@ -251,13 +251,13 @@ impl<'a> AwsRequest<'a> {
     /// write.
     fn may_write_elsewhere(&self) -> bool {
         let is_write = |action: &Action| !action.has_reading_verb() || action.has_effects();
-        let anywhere = || routed(Api::all(), &self.resource(self.request.path, false));
+        let anywhere = || routed_actions(AwsApi::all(), &self.resource(self.request.path, false));
         let is_rest_post = self.request.method == "POST"
             && self.request.path != "/"
             && cbor_operation(self.request.path).is_none();
         let in_bucket = || {
-            routed(
-                Api::signed_as("s3"),
+            routed_actions(
+                AwsApi::signed_as("s3"),
                 &self.resource(self.request.path, true),
             )
         };
@@ -267,7 +267,7 @@ impl<'a> AwsRequest<'a> {
     }
 
     /// Every action that some server could find in the request.
-    fn mentioned(&self) -> Vec<Action> {
+    fn mentioned_actions(&self) -> Vec<Action> {
         let HttpRequest { path, query, .. } = *self.request;
         let service = &self.signed.scope.service;
         let decoded = decode(path.as_bytes());
@@ -292,7 +292,7 @@ impl<'a> AwsRequest<'a> {
                 .apis
                 .iter()
                 .copied()
-                .chain(Api::all())
+                .chain(AwsApi::all())
                 .find(|api| api.has_target(target.trim()));
             actions.push(Action::new(
                 owner.map_or(service.as_str(), |api| api.name()),
@@ -303,12 +303,12 @@ impl<'a> AwsRequest<'a> {
         // A host outside AWS may serve any API, and servers differ in whether they decode the path
         // and where they expect the bucket.
         let apis: Vec<_> = if self.signed.host == HostKind::Other {
-            Api::issuing().collect()
+            AwsApi::issuing().collect()
         } else {
             self.apis.clone()
         };
         for (path, has_bucket) in [(path, false), (&decoded, false), (path, true)] {
-            actions.extend(routed(
+            actions.extend(routed_actions(
                 apis.iter()
                     .copied()
                     .filter(|api| !has_bucket || api.name() == "s3"),
@@ -320,12 +320,12 @@ impl<'a> AwsRequest<'a> {
 
     /// The request as a REST API sees it, with `path` as its path. If the bucket is in the host
     /// name, a stand-in for it becomes the first segment.
-    fn resource<'r>(&'r self, path: &'r str, has_bucket_in_host: bool) -> Resource<'r> {
+    fn resource<'r>(&'r self, path: &'r str, has_bucket_in_host: bool) -> RestRequest<'r> {
         let segments = path
             .split('/')
             .filter(|segment| !segment.is_empty())
             .map(|segment| decode(segment.as_bytes()));
-        Resource {
+        RestRequest {
             method: self.request.method,
             segments: has_bucket_in_host
                 .then_some(Cow::Borrowed("bucket"))
@@ -371,7 +371,7 @@ impl<'a> AwsRequest<'a> {
         };
         self.request.raw_header(TARGET).any(is_own)
             || cbor_operation(path).is_some_and(|(api, _)| self.has_target(api))
-            || !routed(self.apis.iter().copied(), &self.resource(path, false)).is_empty()
+            || !routed_actions(self.apis.iter().copied(), &self.resource(path, false)).is_empty()
     }
 
     /// The values of the parameters that name an action. REST APIs use other spellings of these
@@ -408,7 +408,10 @@ impl<'a> AwsRequest<'a> {
 }
 
 /// The operations that these REST APIs would run, the most specific first.
-fn routed(apis: impl Iterator<Item = &'static Api>, resource: &Resource<'_>) -> Vec<Action> {
+fn routed_actions(
+    apis: impl Iterator<Item = &'static AwsApi>,
+    resource: &RestRequest<'_>,
+) -> Vec<Action> {
     let mut routes: Vec<_> = apis
         .flat_map(|api| {
             api.routes(resource)
@@ -448,7 +451,7 @@ fn is_word(text: &str) -> bool {
 
 /// Whether a content type is JSON, XML or missing, and so not that of a form. A form that is posted
 /// to S3 uploads an object.
-fn is_json_or_empty(content_type: &str) -> bool {
+fn is_json_xml_or_empty(content_type: &str) -> bool {
     matches!(
         content_type,
         "" | "application/json" | "application/x-amz-json-1.1" | "application/xml"

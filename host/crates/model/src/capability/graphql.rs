@@ -20,7 +20,9 @@ impl HttpRequest<'_> {
     /// Whether this is a GraphQL request that certainly has nothing but queries.
     pub(super) fn is_graphql_query(&self) -> bool {
         let calls = self.calls();
-        !calls.is_empty() && calls.iter().all(Call::is_query) && !self.call_in_url().mutates()
+        !calls.is_empty()
+            && calls.iter().all(GraphqlCall::is_query)
+            && !self.call_in_url().mutates()
     }
 
     /// Whether this request may run a GraphQL mutation. At a path that is named after GraphQL, so
@@ -29,7 +31,7 @@ impl HttpRequest<'_> {
         let path = decode(self.path.as_bytes()).to_ascii_lowercase();
         let name = path.split_terminator('/').next_back().unwrap_or_default();
         let has_mutation =
-            || self.call_in_url().mutates() || self.calls().iter().any(Call::mutates);
+            || self.call_in_url().mutates() || self.calls().iter().any(GraphqlCall::mutates);
         match (name.split('.').next(), self.has_safe_method()) {
             (Some("graphql"), false) => !self.is_graphql_query(),
             (Some("graphql"), true) | (_, false) => has_mutation(),
@@ -37,24 +39,24 @@ impl HttpRequest<'_> {
         }
     }
 
-    fn call_in_url(&self) -> Call {
-        Call::of_form(self.query.as_bytes())
+    fn call_in_url(&self) -> GraphqlCall {
+        GraphqlCall::of_form(self.query.as_bytes())
     }
 
     /// The calls that a server could find in the body. Many read JSON whatever the content type
     /// says, and ignore what follows it.
-    fn calls(&self) -> Vec<Call> {
+    fn calls(&self) -> Vec<GraphqlCall> {
         let body = self.body.unwrap_or_default();
         let objects = lenient_json::object(body)
             .map(|members| vec![members])
             .or_else(|| lenient_json::array(body));
-        let mut calls: Vec<_> = objects.into_iter().flatten().map(Call).collect();
+        let mut calls: Vec<_> = objects.into_iter().flatten().map(GraphqlCall).collect();
         for kind in self.header("content-type") {
             match kind.split(';').next().map(str::trim) {
-                Some("application/x-www-form-urlencoded") => calls.push(Call::of_form(body)),
+                Some("application/x-www-form-urlencoded") => calls.push(GraphqlCall::of_form(body)),
                 Some("application/graphql") => {
                     let document = Some(String::from_utf8_lossy(body).into());
-                    calls.push(Call(vec![(DOCUMENT.to_owned(), document)]));
+                    calls.push(GraphqlCall(vec![(DOCUMENT.to_owned(), document)]));
                 }
                 _ => {}
             }
@@ -64,9 +66,9 @@ impl HttpRequest<'_> {
 }
 
 /// The parameters of one call. Repeated ones are kept, because servers differ in which they use.
-struct Call(lenient_json::Members);
+struct GraphqlCall(lenient_json::Members);
 
-impl Call {
+impl GraphqlCall {
     fn of_form(form: &[u8]) -> Self {
         let form = String::from_utf8_lossy(form).replace('+', " ");
         let pairs = form

@@ -8,7 +8,7 @@ use std::fmt;
 
 use super::aws_actions::Action;
 use super::read::parameters;
-use super::service_reads::Verdict;
+use super::service_reads::RequestEffect;
 use super::{Denial, Grants, Host, HttpRequest, ReadRule, Terms, to_cue};
 
 const MAX_RULES: usize = 1024;
@@ -203,7 +203,8 @@ impl HttpRequest<'_> {
     /// Whether a well-known service only reads for this request, although its method is that of a
     /// write.
     fn is_read_of_service(&self, grants: &Grants) -> bool {
-        matches!(self.method, "POST" | "PUT" | "PATCH") && self.verdict(grants) == Verdict::Read
+        matches!(self.method, "POST" | "PUT" | "PATCH")
+            && self.verdict(grants) == RequestEffect::Read
     }
 
     /// A rule to suggest for this request, made from its method and path. It leaves out the values

@@ -5,10 +5,10 @@ use std::net::IpAddr;
 
 use percent_encoding::percent_decode;
 
-use super::aws::Signed;
+use super::aws::SigningTarget;
 use super::aws_reads::AwsRequest;
 use super::lenient_json;
-use super::service_reads::Verdict;
+use super::service_reads::RequestEffect;
 use super::{
     AwsScope, Credential, ExtendedCredential, Grants, Host, ProviderLogin, Service, Terms,
 };
@@ -176,12 +176,12 @@ impl HttpRequest<'_> {
     /// # Errors
     /// If its method or one of its headers is never allowed.
     pub fn check_sendable(&self) -> Result<(), Denial> {
-        if find(&FORBIDDEN_METHODS, self.method).is_some() {
+        if find_ignoring_case(&FORBIDDEN_METHODS, self.method).is_some() {
             return Err(Denial::Method);
         }
         self.headers
             .iter()
-            .find_map(|(name, _)| find(&CONNECTION_HEADERS, name))
+            .find_map(|(name, _)| find_ignoring_case(&CONNECTION_HEADERS, name))
             .map_or(Ok(()), |name| Err(Denial::Header(name)))
     }
 
@@ -217,7 +217,7 @@ impl HttpRequest<'_> {
                     .err()
                     .map(|action| action.map_or_else(by_path, |action| action.to_string()))
             }
-            None => (verdict == Verdict::Write).then(by_path),
+            None => (verdict == RequestEffect::Write).then(by_path),
         };
 
         if (missing_rule.is_some() || self.has_safe_method()) && self.may_mutate() {
@@ -236,7 +236,7 @@ impl HttpRequest<'_> {
         }
 
         // This comes last, so that it is the only objection to a request that gets it.
-        if verdict == Verdict::Credential && !is_stated() {
+        if verdict == RequestEffect::Credential && !is_stated() {
             Err(Denial::Credentials(by_path()))
         } else {
             Ok(())
@@ -274,7 +274,7 @@ impl HttpRequest<'_> {
 
     /// What this request is signed for, according to the first grant for its host that has a
     /// credential for AWS. `None` if there is no such grant.
-    fn signed(&self, grants: &Grants) -> Result<Option<Signed>, Denial> {
+    fn signed(&self, grants: &Grants) -> Result<Option<SigningTarget>, Denial> {
         let authorization = self
             .raw_header("authorization")
             .next()
@@ -299,7 +299,7 @@ impl HttpRequest<'_> {
                 ) => self.placeholder_scope(grant),
                 _ => return None,
             };
-            Some(scope.map(|scope| Signed::new(scope, self.host, grant)))
+            Some(scope.map(|scope| SigningTarget::new(scope, self.host, grant)))
         };
         grants
             .grants_for(self.host)
@@ -331,7 +331,7 @@ impl HttpRequest<'_> {
     pub(super) fn override_in_head(&self) -> Option<&'static str> {
         self.headers
             .iter()
-            .find_map(|(name, _)| find(&OVERRIDE_HEADERS, &name.replace('_', "-")))
+            .find_map(|(name, _)| find_ignoring_case(&OVERRIDE_HEADERS, &name.replace('_', "-")))
             .or_else(|| override_in_form(self.query.as_bytes()))
     }
 
@@ -368,7 +368,7 @@ impl HttpRequest<'_> {
 }
 
 /// The entry of `names` that equals `name`, ignoring case.
-fn find(names: &[&'static str], name: &str) -> Option<&'static str> {
+fn find_ignoring_case(names: &[&'static str], name: &str) -> Option<&'static str> {
     names
         .iter()
         .copied()
@@ -383,7 +383,7 @@ fn override_in_form(form: &[u8]) -> Option<&'static str> {
     // Parsers drop spaces and brackets around a name, and cut it off at a NUL.
     names.find_map(|name| {
         let name = percent_decode(name).decode_utf8_lossy();
-        find(
+        find_ignoring_case(
             &OVERRIDE_PARAMETERS,
             name.split([' ', '+', '[', ']', '\0'])
                 .find(|word| !word.is_empty())?,
@@ -404,7 +404,7 @@ fn override_in_multipart(body: &[u8]) -> Option<&'static str> {
 fn override_in_json(body: &[u8]) -> Option<&'static str> {
     lenient_json::object(body)?
         .iter()
-        .find_map(|(name, _)| find(&OVERRIDE_PARAMETERS, name))
+        .find_map(|(name, _)| find_ignoring_case(&OVERRIDE_PARAMETERS, name))
 }
 
 /// A query for logs and errors, with its `?` but without its values, which may be secret.

@@ -24,14 +24,14 @@ const KUBERNETES_CONNECTIONS: [&str; 4] = ["proxy", "exec", "attach", "portforwa
 
 /// What a request does to a service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Verdict {
+pub(super) enum RequestEffect {
     Read,
     /// It may hand out a credential, although its method is that of a read.
     Credential,
     Write,
 }
 
-impl Verdict {
+impl RequestEffect {
     fn read_if(is_read: bool) -> Self {
         if is_read { Self::Read } else { Self::Write }
     }
@@ -58,14 +58,14 @@ impl HttpRequest<'_> {
     }
 
     /// Judges this request by the rules of its service, or else by its method.
-    pub(super) fn verdict(&self, grants: &Grants) -> Verdict {
+    pub(super) fn verdict(&self, grants: &Grants) -> RequestEffect {
         self.service(grants)
             .and_then(|service| self.verdict_of(service))
-            .unwrap_or_else(|| Verdict::read_if(self.has_safe_method()))
+            .unwrap_or_else(|| RequestEffect::read_if(self.has_safe_method()))
     }
 
     /// Judges this request by the rules of a service. `None` for AWS, which has rules of its own.
-    fn verdict_of(&self, service: Service) -> Option<Verdict> {
+    fn verdict_of(&self, service: Service) -> Option<RequestEffect> {
         let judge = match service {
             Service::Aws => return None,
             Service::Cloudflare => Self::cloudflare,
@@ -84,18 +84,18 @@ impl HttpRequest<'_> {
         // GitHub's provider writes the root of a repository as an empty segment, and none of its
         // rules depends on the path of a `GET`.
         Some(if is_ambiguous && service != Service::Github {
-            Verdict::Write
+            RequestEffect::Write
         } else {
             judge(self, &segments)
         })
     }
 
     /// Judges a request to Cloudflare, where a `GET` can return a tunnel's token.
-    fn cloudflare(&self, path: &[&str]) -> Verdict {
+    fn cloudflare(&self, path: &[&str]) -> RequestEffect {
         if !self.has_safe_method() {
-            return Verdict::Write;
+            return RequestEffect::Write;
         }
-        Verdict::credential_if(matches!(
+        RequestEffect::credential_if(matches!(
             path,
             [.., "cfd_tunnel" | "warp_connector", _, "token"]
         ))
@@ -103,7 +103,7 @@ impl HttpRequest<'_> {
 
     /// Judges a request to Datadog, where a `GET` can return a key, and a `POST` that validates
     /// only reads.
-    fn datadog(&self, path: &[&str]) -> Verdict {
+    fn datadog(&self, path: &[&str]) -> RequestEffect {
         if self.has_safe_method() {
             // Version 1 lists keys with their values. Version 2 shows the value of a single key.
             let is_key = matches!(
@@ -111,7 +111,7 @@ impl HttpRequest<'_> {
                 ["api", "v1", "api_key" | "application_key", ..]
                     | ["api", "v2", .., "api_keys" | "application_keys", _]
             );
-            return Verdict::credential_if(is_key);
+            return RequestEffect::credential_if(is_key);
         }
         let validates = matches!(
             path,
@@ -129,12 +129,12 @@ impl HttpRequest<'_> {
                     "validation"
                 ]
         );
-        Verdict::read_if(self.method == "POST" && validates)
+        RequestEffect::read_if(self.method == "POST" && validates)
     }
 
     /// Judges a request to GitHub, where a `POST` with GraphQL queries only reads.
-    fn github(&self, path: &[&str]) -> Verdict {
-        Verdict::read_if(match path {
+    fn github(&self, path: &[&str]) -> RequestEffect {
+        RequestEffect::read_if(match path {
             ["graphql"] | ["api", "graphql"] => {
                 self.query.is_empty() && self.method == "POST" && self.is_graphql_query()
             }
@@ -144,19 +144,19 @@ impl HttpRequest<'_> {
 
     /// Judges a request to Kubernetes, where dry runs and self-reviews only read, and connections
     /// to containers do not. The path is relative to the cluster's URL.
-    fn kubernetes(&self, path: &[&str]) -> Verdict {
+    fn kubernetes(&self, path: &[&str]) -> RequestEffect {
         let resource = match path {
             ["api", _, "watch", resource @ ..] | ["apis", _, _, "watch", resource @ ..] => resource,
             ["api", _, resource @ ..] | ["apis", _, _, resource @ ..] => resource,
             [
                 "api" | "apis" | "openapi" | "version" | "healthz" | "livez" | "readyz",
                 ..,
-            ] => return Verdict::read_if(self.has_safe_method()),
-            _ => return Verdict::Write,
+            ] => return RequestEffect::read_if(self.has_safe_method()),
+            _ => return RequestEffect::Write,
         };
 
         let subresource = match resource {
-            ["proxy", ..] => return Verdict::Write,
+            ["proxy", ..] => return RequestEffect::Write,
             ["namespaces", _, rest @ ..] => rest.get(2),
             _ => resource.get(2),
         };
@@ -170,7 +170,7 @@ impl HttpRequest<'_> {
                 "selfsubjectaccessreviews" | "selfsubjectrulesreviews"
             ] | ["apis", "authentication.k8s.io", _, "selfsubjectreviews"]
         );
-        Verdict::read_if(match self.method {
+        RequestEffect::read_if(match self.method {
             "POST" if is_review => true,
             // A `DELETE` takes its options from the body, and subresources such as `token` may
             // ignore a dry run.
@@ -197,20 +197,20 @@ impl HttpRequest<'_> {
 
     /// Judges a request to Vault, where a `GET` can issue a credential, and a `POST` that looks
     /// something up only reads.
-    fn vault(&self, path: &[&str]) -> Verdict {
+    fn vault(&self, path: &[&str]) -> RequestEffect {
         // The address of a server may have a path of its own.
         let Some(path) = path.splitn(2, |segment| *segment == "v1").nth(1) else {
-            return Verdict::Write;
+            return RequestEffect::Write;
         };
         let verdict = match self.method {
-            "LIST" => Verdict::Read,
-            "POST" | "PUT" => Verdict::read_if(is_vault_lookup(path)),
-            _ if self.has_safe_method() => Verdict::credential_if(is_vault_credential(path)),
-            _ => Verdict::Write,
+            "LIST" => RequestEffect::Read,
+            "POST" | "PUT" => RequestEffect::read_if(is_vault_lookup(path)),
+            _ if self.has_safe_method() => RequestEffect::credential_if(is_vault_credential(path)),
+            _ => RequestEffect::Write,
         };
         // Wrapping stores the response, and creates a token that anybody can exchange for it.
         if self.raw_header("x-vault-wrap-ttl").next().is_some() {
-            Verdict::Write
+            RequestEffect::Write
         } else {
             verdict
         }
@@ -275,7 +275,7 @@ fn is_vault_credential(path: &[&str]) -> bool {
 mod tests {
     use super::*;
 
-    fn verdict(service: Service, line: &str, header: (&str, &str), body: &str) -> Verdict {
+    fn verdict(service: Service, line: &str, header: (&str, &str), body: &str) -> RequestEffect {
         let (method, target) = line.split_once(' ').unwrap();
         let (path, query) = target.split_once('?').unwrap_or((target, ""));
         let (host, headers) = (
@@ -295,7 +295,7 @@ mod tests {
     }
 
     #[track_caller]
-    fn assert_all(service: Service, expected: Verdict, lines: &str) {
+    fn assert_all(service: Service, expected: RequestEffect, lines: &str) {
         for line in lines.split(", ") {
             assert_eq!(
                 verdict(service, line.trim(), ("accept", "*/*"), ""),
@@ -313,18 +313,18 @@ mod tests {
                      /v1/auth/token/lookup-accessor, PUT /v1/identity/lookup/entity, PUT \
                      /v1/auth/approle/role/a/secret-id-accessor/lookup, GET \
                      /vault/v1/sys/seal-status";
-        assert_all(Service::Vault, Verdict::Read, reads);
+        assert_all(Service::Vault, RequestEffect::Read, reads);
         let credentials = "GET /v1/db/creds/ro, GET /v1/team/data/creds/ro, HEAD /v1/aws/sts/a, \
                            GET /v1/db/%63reds%2Fro, GET /v1/db/creds/ro/, GET \
                            /v1/gcp/roleset/a/key, GET /v1/gcp/static-account/a/token, GET \
                            /v1/ad/rotate-root, GET /v1/identity/oidc/token/a, GET \
                            /v1/team/sys/raw/core, GET /v1/transit/export/signing-key/a";
-        assert_all(Service::Vault, Verdict::Credential, credentials);
+        assert_all(Service::Vault, RequestEffect::Credential, credentials);
         let writes = "PUT /v1/secret/auth/token/lookup, PUT /v1/secret/v1/auth/token/lookup, POST \
                       /v1/auth/token/create, DELETE /v1/secret/a, PUT \
                       /v1/auth/ldap/groups/role/a/secret-id/lookup, GET \
                       /v1/sys/%2e%2e/db/creds/ro, GET /v1//db/creds/ro, GET /ui";
-        assert_all(Service::Vault, Verdict::Write, writes);
+        assert_all(Service::Vault, RequestEffect::Write, writes);
         assert_eq!(
             verdict(
                 Service::Vault,
@@ -332,7 +332,7 @@ mod tests {
                 ("X-Vault-Wrap-TTL", "5m"),
                 ""
             ),
-            Verdict::Write
+            RequestEffect::Write
         );
     }
 
@@ -344,7 +344,7 @@ mod tests {
                      /apis/apps/v1/namespaces/a/deployments/b?dryRun=All&force=true, POST \
                      /api/v1/namespaces?dryRun=All, POST \
                      /apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
-        assert_all(Service::Kubernetes, Verdict::Read, reads);
+        assert_all(Service::Kubernetes, RequestEffect::Read, reads);
         let writes = "GET /api/v1/namespaces/a/pods/b/exec?command=rm, GET \
                       /api/v1/nodes/a/proxy/run, GET /api/v1/nodes/a%2Fproxy, GET \
                       /api/v1/watch/namespaces/a/services/b/proxy, GET /api/v1/proxy/nodes/a, GET \
@@ -354,7 +354,7 @@ mod tests {
                       /api/v1/namespaces/a?dryRun=All, POST /api/v1/namespaces, POST \
                       /api/v1/namespaces?dryrun=All, POST /api/v1/namespaces?a=dryRun=All, POST \
                       /api/v1/namespaces?a=;&dryRun=All, POST /version?dryRun=All";
-        assert_all(Service::Kubernetes, Verdict::Write, writes);
+        assert_all(Service::Kubernetes, RequestEffect::Write, writes);
     }
 
     #[test]
@@ -363,7 +363,7 @@ mod tests {
         let query = r#"{"query": "query($a: String!) {search(query: $a) {clientMutationId}}", "variables": {"a": "mutation"}}"#;
         assert_eq!(
             post("POST /graphql", "application/json", query),
-            Verdict::Read
+            RequestEffect::Read
         );
         assert_eq!(
             post(
@@ -371,7 +371,7 @@ mod tests {
                 "application/json; charset=UTF-8",
                 query
             ),
-            Verdict::Read
+            RequestEffect::Read
         );
         for body in [
             r#"{"query": "mutation {a}"}"#,
@@ -382,13 +382,13 @@ mod tests {
         ] {
             assert_eq!(
                 post("POST /graphql", "application/json", body),
-                Verdict::Write,
+                RequestEffect::Write,
                 "{body}"
             );
         }
         assert_eq!(
             post("POST /graphql", "application/x-www-form-urlencoded", query),
-            Verdict::Write
+            RequestEffect::Write
         );
         for line in [
             "POST /graphql?query=mutation",
@@ -397,7 +397,7 @@ mod tests {
         ] {
             assert_eq!(
                 post(line, "application/json", query),
-                Verdict::Write,
+                RequestEffect::Write,
                 "{line}"
             );
         }
@@ -407,25 +407,29 @@ mod tests {
     fn validation_is_a_read_and_keys_are_credentials() {
         assert_all(
             Service::Datadog,
-            Verdict::Read,
+            RequestEffect::Read,
             "POST /api/v1/monitor/validate, POST /api/v1/monitor/1/validate, GET /api/v2/api_keys, \
              POST /api/v2/cost/budget/validate, POST /api/v2/tags/enrichment/validate-query",
         );
         assert_all(
             Service::Datadog,
-            Verdict::Credential,
+            RequestEffect::Credential,
             "GET /api/v1/api_key, GET /api/v2/current_user/application_keys/1",
         );
         assert_all(
             Service::Datadog,
-            Verdict::Write,
+            RequestEffect::Write,
             "POST /api/v1/monitor, PUT /api/v1/monitor/validate, POST /api/v2/tags/enrichment",
         );
         assert_all(
             Service::Cloudflare,
-            Verdict::Credential,
+            RequestEffect::Credential,
             "GET /client/v4/accounts/1/cfd_tunnel/2/token",
         );
-        assert_all(Service::Cloudflare, Verdict::Read, "GET /client/v4/zones");
+        assert_all(
+            Service::Cloudflare,
+            RequestEffect::Read,
+            "GET /client/v4/zones",
+        );
     }
 }

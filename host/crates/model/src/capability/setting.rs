@@ -62,7 +62,7 @@ pub enum SettingError {
 }
 
 /// A host that a configuration names.
-struct Named {
+struct ConfiguredHost {
     pin: Host,
     is_https: bool,
 }
@@ -237,7 +237,7 @@ impl HostSetting {
         terms: &Terms,
         config: &Value,
         variables: Variables<'_>,
-    ) -> Result<Vec<Named>, SettingError> {
+    ) -> Result<Vec<ConfiguredHost>, SettingError> {
         let port = self.configured_port(config)?;
         let found = self.values(config)?;
         if found.len() > MAX_HOSTS {
@@ -275,7 +275,7 @@ impl HostSetting {
                     .map_err(|denial| self.invalid(denial.to_string()))?;
             }
             pin.check_terms().map_err(|reason| self.invalid(reason))?;
-            Ok(Named { pin, is_https })
+            Ok(ConfiguredHost { pin, is_https })
         };
         texts.iter().copied().chain(default).map(pin).collect()
     }
@@ -372,7 +372,7 @@ impl Grants {
         &self,
         config: &Value,
         variables: Variables<'_>,
-    ) -> Result<Vec<Named>, SettingError> {
+    ) -> Result<Vec<ConfiguredHost>, SettingError> {
         let mut pins = Vec::new();
         for terms in self
             .net
@@ -422,7 +422,7 @@ impl Grants {
             .filter(|host| !host.terms().tcp)
             .collect();
 
-        for Named { pin, .. } in &pins {
+        for ConfiguredHost { pin, .. } in &pins {
             if !self.net.iter().any(|approved| approved.covers(pin)) {
                 return Err(SettingError::NotApproved(pin.clone()));
             }

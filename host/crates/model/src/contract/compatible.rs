@@ -18,7 +18,7 @@ pub fn assert_object_compatible(shape: Shape<'_>, planned: &Value, actual: &Valu
         };
         problems.push(Problem::new(&Path::root(), message));
     } else if !planned.is_null() {
-        object(shape, planned, actual, &Path::root(), &mut problems);
+        check_object(shape, planned, actual, &Path::root(), &mut problems);
     }
     problems
 }
@@ -42,7 +42,7 @@ pub fn assert_resource_compatible(
 
 /// Adds a problem for each attribute and nested block in which the object `actual` contradicts
 /// `planned`.
-fn object(
+fn check_object(
     shape: Shape<'_>,
     planned: &Value,
     actual: &Value,
@@ -66,7 +66,7 @@ fn object(
         // A message could quote the value, so only the attribute's path is reported.
         if attribute.sensitive {
             let mut hidden = Vec::new();
-            value(&attribute.value_type(), planned, actual, &path, &mut hidden);
+            check_value(&attribute.value_type(), planned, actual, &path, &mut hidden);
             if !hidden.is_empty() {
                 problems.push(Problem::new(
                     &path,
@@ -76,8 +76,8 @@ fn object(
             continue;
         }
         match &attribute.kind {
-            AttributeKind::Type(kind) => value(kind, planned, actual, &path, problems),
-            AttributeKind::Nested(nesting, attributes) => nested(
+            AttributeKind::Type(kind) => check_value(kind, planned, actual, &path, problems),
+            AttributeKind::Nested(nesting, attributes) => check_nested(
                 *nesting,
                 attributes.into(),
                 planned,
@@ -96,7 +96,7 @@ fn object(
         let is_unspecified =
             is_collection && (planned.is_null() || actual.is_null() || actual.is_unknown());
         if planned != actual && !is_unspecified {
-            nested(
+            check_nested(
                 block.nesting,
                 (&block.block).into(),
                 planned,
@@ -109,7 +109,7 @@ fn object(
 }
 
 /// Adds the problems of a nested block or attribute, whose objects all have this shape.
-fn nested(
+fn check_nested(
     nesting: Nesting,
     shape: Shape<'_>,
     planned: &Value,
@@ -120,16 +120,16 @@ fn nested(
     match (nesting, planned, actual) {
         (_, Value::Unknown, _) | (_, Value::Null, Value::Null) => {}
         (_, Value::Null, _) | (_, _, Value::Null) => {
-            problems.push(Problem::new(path, presence(planned, actual)))
+            problems.push(Problem::new(path, difference_message(planned, actual)))
         }
         (Nesting::Single | Nesting::Group, planned, actual) => {
-            object(shape, planned, actual, path, problems)
+            check_object(shape, planned, actual, path, problems)
         }
         (Nesting::List, Value::List(planned), Value::List(actual))
             if planned.len() == actual.len() =>
         {
             for (index, (planned, actual)) in planned.iter().zip(actual).enumerate() {
-                object(
+                check_object(
                     shape,
                     planned,
                     actual,
@@ -142,7 +142,7 @@ fn nested(
             if planned.keys().eq(actual.keys()) =>
         {
             for ((key, planned), actual) in planned.iter().zip(actual.values()) {
-                object(
+                check_object(
                     shape,
                     planned,
                     actual,
@@ -153,11 +153,11 @@ fn nested(
         }
         (Nesting::Set, Value::List(planned), Value::List(actual)) => {
             let fits = |planned: &Value, actual: &Value| {
-                let mut none = Vec::new();
-                object(shape, planned, actual, path, &mut none);
-                none.is_empty()
+                let mut found = Vec::new();
+                check_object(shape, planned, actual, path, &mut found);
+                found.is_empty()
             };
-            set(planned, actual, path, problems, fits);
+            check_set(planned, actual, path, problems, fits);
         }
         _ => problems.push(Problem::new(
             path,
@@ -167,7 +167,7 @@ fn nested(
 }
 
 /// The message for a value that differs from the planned one.
-fn presence(planned: &Value, actual: &Value) -> String {
+fn difference_message(planned: &Value, actual: &Value) -> String {
     format!(
         "it was planned as {}, but is {}",
         brief(planned),
@@ -177,7 +177,13 @@ fn presence(planned: &Value, actual: &Value) -> String {
 
 /// Adds a problem for each part in which `actual` contradicts `planned`, a value of the type
 /// `kind`.
-fn value(kind: &Type, planned: &Value, actual: &Value, path: &Path, problems: &mut Vec<Problem>) {
+fn check_value(
+    kind: &Type,
+    planned: &Value,
+    actual: &Value,
+    path: &Path,
+    problems: &mut Vec<Problem>,
+) {
     match (kind, planned, actual) {
         (_, Value::Unknown, actual) if conforms(actual, kind) => {}
         (_, planned, actual) if planned == actual => {}
@@ -185,7 +191,7 @@ fn value(kind: &Type, planned: &Value, actual: &Value, path: &Path, problems: &m
             if planned.len() == actual.len() =>
         {
             for (index, (planned, actual)) in planned.iter().zip(actual).enumerate() {
-                value(
+                check_value(
                     kind,
                     planned,
                     actual,
@@ -200,7 +206,7 @@ fn value(kind: &Type, planned: &Value, actual: &Value, path: &Path, problems: &m
             for (index, ((kind, planned), actual)) in
                 kinds.iter().zip(planned).zip(actual).enumerate()
             {
-                value(
+                check_value(
                     kind,
                     planned,
                     actual,
@@ -213,7 +219,7 @@ fn value(kind: &Type, planned: &Value, actual: &Value, path: &Path, problems: &m
             if planned.keys().eq(actual.keys()) =>
         {
             for ((key, planned), actual) in planned.iter().zip(actual.values()) {
-                value(
+                check_value(
                     kind,
                     planned,
                     actual,
@@ -226,7 +232,7 @@ fn value(kind: &Type, planned: &Value, actual: &Value, path: &Path, problems: &m
             for (name, kind) in kinds {
                 let planned = planned.get(name).unwrap_or(&Value::Null);
                 let actual = actual.get(name).unwrap_or(&Value::Null);
-                value(
+                check_value(
                     kind,
                     planned,
                     actual,
@@ -237,17 +243,17 @@ fn value(kind: &Type, planned: &Value, actual: &Value, path: &Path, problems: &m
         }
         (Type::Set(kind), Value::List(planned), Value::List(actual)) => {
             let fits = |planned: &Value, actual: &Value| {
-                let mut none = Vec::new();
-                value(kind, planned, actual, path, &mut none);
-                none.is_empty()
+                let mut found = Vec::new();
+                check_value(kind, planned, actual, path, &mut found);
+                found.is_empty()
             };
-            set(planned, actual, path, problems, fits);
+            check_set(planned, actual, path, problems, fits);
         }
         // A dynamically typed value may have unknowns anywhere.
         (Type::Dynamic, planned, actual) if !planned.is_wholly_known() => {
             let kind = Type::implied(planned);
             if matches!(kind, Type::Tuple(_) | Type::Object(_)) {
-                value(&kind, planned, actual, path, problems);
+                check_value(&kind, planned, actual, path, problems);
             }
         }
         // Its parts may be sensitive under rules that are not known here, so only the path is
@@ -256,7 +262,7 @@ fn value(kind: &Type, planned: &Value, actual: &Value, path: &Path, problems: &m
             &first_difference(planned, actual, path),
             "it differs from the plan",
         )),
-        _ => problems.push(Problem::new(path, presence(planned, actual))),
+        _ => problems.push(Problem::new(path, difference_message(planned, actual))),
     }
 }
 
@@ -284,7 +290,7 @@ fn first_difference(planned: &Value, actual: &Value, path: &Path) -> Path {
 
 /// Adds a problem unless every planned element `fits` an actual one, and vice versa. Unknown
 /// elements may turn out to equal others, so the set may shrink, but not grow.
-fn set(
+fn check_set(
     planned: &[Value],
     actual: &[Value],
     path: &Path,

@@ -39,7 +39,7 @@ pub fn assert_plan_valid(
             "it planned an object that is not configured, or no object although one is configured",
         ));
     } else {
-        Check {
+        PlanChecker {
             problems: &mut problems,
         }
         .object(shape, prior, config, planned, &Path::root());
@@ -48,11 +48,11 @@ pub fn assert_plan_valid(
 }
 
 /// Compares a planned object with its configuration and its record, and collects the problems.
-struct Check<'p> {
+struct PlanChecker<'p> {
     problems: &'p mut Vec<Problem>,
 }
 
-impl Check<'_> {
+impl PlanChecker<'_> {
     fn problem(&mut self, path: &Path, message: impl Into<String>) {
         self.problems.push(Problem::new(path, message));
     }

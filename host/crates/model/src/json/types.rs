@@ -16,7 +16,7 @@ use crate::{Name, Type};
 /// `["object",{"a":"number"}]`, `["tuple",[…]]`.
 pub fn encode_type(kind: &Type) -> Json {
     // Only a key that is not a string could fail.
-    serde_json::to_value(Spelled(kind)).unwrap_or_default()
+    serde_json::to_value(ProtocolForm(kind)).unwrap_or_default()
 }
 
 /// Decodes a type from the protocol's JSON form. Optional attributes of objects are treated as
@@ -25,7 +25,7 @@ pub fn encode_type(kind: &Type) -> Json {
 /// # Errors
 /// If the JSON is not a type.
 pub fn decode_type(json: &Json) -> Result<Type, CodecError> {
-    Whole(0)
+    TypeReader(0)
         .deserialize(json)
         .map_err(|error| no_type(&json.to_string(), &error))
 }
@@ -36,7 +36,7 @@ pub fn decode_type(json: &Json) -> Result<Type, CodecError> {
 /// As for [`decode_type`], and if the bytes are not JSON.
 pub fn decode_type_bytes(text: &[u8]) -> Result<Type, CodecError> {
     let mut reader = serde_json::Deserializer::from_slice(text);
-    let kind = Whole(0)
+    let kind = TypeReader(0)
         .deserialize(&mut reader)
         .and_then(|kind| reader.end().map(|()| kind));
     // The deepest types exceed serde_json's limit on nesting, which it reports as a syntax error.
@@ -60,47 +60,47 @@ fn no_type(text: &str, error: &serde_json::Error) -> CodecError {
 }
 
 /// Serializes a type, or a part of one, in the protocol's form.
-pub(crate) struct Spelled<'a, T>(pub(crate) &'a T);
+pub(crate) struct ProtocolForm<'a, T>(pub(crate) &'a T);
 
-impl Serialize for Spelled<'_, Type> {
+impl Serialize for ProtocolForm<'_, Type> {
     fn serialize<S: Serializer>(&self, out: S) -> Result<S::Ok, S::Error> {
         match self.0 {
             Type::Bool => out.serialize_str("bool"),
             Type::Number => out.serialize_str("number"),
             Type::String => out.serialize_str("string"),
             Type::Dynamic => out.serialize_str("dynamic"),
-            Type::List(element) => ("list", Spelled(&**element)).serialize(out),
-            Type::Set(element) => ("set", Spelled(&**element)).serialize(out),
-            Type::Map(element) => ("map", Spelled(&**element)).serialize(out),
-            Type::Tuple(elements) => ("tuple", Spelled(elements)).serialize(out),
-            Type::Object(attributes) => ("object", Spelled(attributes)).serialize(out),
+            Type::List(element) => ("list", ProtocolForm(&**element)).serialize(out),
+            Type::Set(element) => ("set", ProtocolForm(&**element)).serialize(out),
+            Type::Map(element) => ("map", ProtocolForm(&**element)).serialize(out),
+            Type::Tuple(elements) => ("tuple", ProtocolForm(elements)).serialize(out),
+            Type::Object(attributes) => ("object", ProtocolForm(attributes)).serialize(out),
         }
     }
 }
 
-impl Serialize for Spelled<'_, Vec<Type>> {
+impl Serialize for ProtocolForm<'_, Vec<Type>> {
     fn serialize<S: Serializer>(&self, out: S) -> Result<S::Ok, S::Error> {
-        out.collect_seq(self.0.iter().map(Spelled))
+        out.collect_seq(self.0.iter().map(ProtocolForm))
     }
 }
 
-impl Serialize for Spelled<'_, BTreeMap<Name, Type>> {
+impl Serialize for ProtocolForm<'_, BTreeMap<Name, Type>> {
     fn serialize<S: Serializer>(&self, out: S) -> Result<S::Ok, S::Error> {
-        out.collect_map(self.0.iter().map(|(name, kind)| (name, Spelled(kind))))
+        out.collect_map(self.0.iter().map(|(name, kind)| (name, ProtocolForm(kind))))
     }
 }
 
 /// Reads a type at a depth.
 #[derive(Clone, Copy)]
-struct Whole(usize);
+struct TypeReader(usize);
 
 /// Reads the elements of a tuple.
-struct Elements(Whole);
+struct TupleReader(TypeReader);
 
 /// Reads the attributes of an object.
-struct Attributes(Whole);
+struct ObjectReader(TypeReader);
 
-impl<'de> DeserializeSeed<'de> for Whole {
+impl<'de> DeserializeSeed<'de> for TypeReader {
     type Value = Type;
 
     fn deserialize<D: Deserializer<'de>>(self, input: D) -> Result<Type, D::Error> {
@@ -109,7 +109,7 @@ impl<'de> DeserializeSeed<'de> for Whole {
     }
 }
 
-impl<'de> Visitor<'de> for Whole {
+impl<'de> Visitor<'de> for TypeReader {
     type Value = Type;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -127,7 +127,7 @@ impl<'de> Visitor<'de> for Whole {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut parts: A) -> Result<Type, A::Error> {
-        let inner = Whole(self.0 + 1);
+        let inner = TypeReader(self.0 + 1);
         let kind = match parts.next_element::<Name>()?.as_deref() {
             Some("list") => parts
                 .next_element_seed(inner)?
@@ -135,9 +135,9 @@ impl<'de> Visitor<'de> for Whole {
                 .map(Type::List),
             Some("set") => parts.next_element_seed(inner)?.map(Box::new).map(Type::Set),
             Some("map") => parts.next_element_seed(inner)?.map(Box::new).map(Type::Map),
-            Some("tuple") => parts.next_element_seed(Elements(inner))?,
+            Some("tuple") => parts.next_element_seed(TupleReader(inner))?,
             Some("object") => {
-                let object = parts.next_element_seed(Attributes(inner))?;
+                let object = parts.next_element_seed(ObjectReader(inner))?;
                 let _optional = parts.next_element::<Vec<IgnoredAny>>()?;
                 object
             }
@@ -149,7 +149,7 @@ impl<'de> Visitor<'de> for Whole {
     }
 }
 
-impl<'de> DeserializeSeed<'de> for Elements {
+impl<'de> DeserializeSeed<'de> for TupleReader {
     type Value = Type;
 
     fn deserialize<D: Deserializer<'de>>(self, input: D) -> Result<Type, D::Error> {
@@ -157,7 +157,7 @@ impl<'de> DeserializeSeed<'de> for Elements {
     }
 }
 
-impl<'de> Visitor<'de> for Elements {
+impl<'de> Visitor<'de> for TupleReader {
     type Value = Type;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -171,7 +171,7 @@ impl<'de> Visitor<'de> for Elements {
     }
 }
 
-impl<'de> DeserializeSeed<'de> for Attributes {
+impl<'de> DeserializeSeed<'de> for ObjectReader {
     type Value = Type;
 
     fn deserialize<D: Deserializer<'de>>(self, input: D) -> Result<Type, D::Error> {
@@ -179,7 +179,7 @@ impl<'de> DeserializeSeed<'de> for Attributes {
     }
 }
 
-impl<'de> Visitor<'de> for Attributes {
+impl<'de> Visitor<'de> for ObjectReader {
     type Value = Type;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -287,7 +287,7 @@ impl<'a> Reader<'a> {
         let mut attributes: Vec<(Name, Value)> =
             Vec::with_capacity(if self.is_sparse { 0 } else { length });
         for index in 0..length {
-            let (name, kind) = match expected.next().filter(|(name, _)| self.passes(name)) {
+            let (name, kind) = match expected.next().filter(|(name, _)| self.skip_key(name)) {
                 Some(expected) => expected,
                 None => {
                     // From the first attribute out of order on, repetitions have to be looked for.
@@ -305,7 +305,7 @@ impl<'a> Reader<'a> {
             if seen.as_mut().is_some_and(|seen| !seen.insert(name)) {
                 return Err(repeated("attribute", name));
             }
-            if self.is_sparse && self.passes_null() {
+            if self.is_sparse && self.skip_null() {
                 continue;
             }
             let value = self
@@ -332,7 +332,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Skips the next key if it is `name` in its shortest encoding, and returns whether it was.
-    fn passes(&mut self, name: &str) -> bool {
+    fn skip_key(&mut self, name: &str) -> bool {
         let after = match (self.rest, u8::try_from(name.len())) {
             ([marker, after @ ..], Ok(length @ ..32)) if *marker == 0xa0 | length => after,
             ([0xd9, own, after @ ..], Ok(length @ 32..)) if *own == length => after,
@@ -348,7 +348,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Skips the next value if it is null, and returns whether it was.
-    fn passes_null(&mut self) -> bool {
+    fn skip_null(&mut self) -> bool {
         let after = self.rest.strip_prefix(&[0xc0]);
         self.rest = after.unwrap_or(self.rest);
         after.is_some()
@@ -397,7 +397,7 @@ impl<'a> Reader<'a> {
             Marker::Array32 => self.length(4)?,
             _ => return Err(unexpected(marker, kind)),
         };
-        self.plausible(length, 1)
+        self.check_length(length, 1)
     }
 
     fn map_length(&mut self, marker: Marker, kind: &Type) -> Result<usize, CodecError> {
@@ -407,12 +407,12 @@ impl<'a> Reader<'a> {
             Marker::Map32 => self.length(4)?,
             _ => return Err(unexpected(marker, kind)),
         };
-        self.plausible(length, 2)
+        self.check_length(length, 2)
     }
 
     /// Returns `length`, unless the rest of the input is too short for that many elements of at
     /// least `least` bytes each.
-    fn plausible(&self, length: usize, least: usize) -> Result<usize, CodecError> {
+    fn check_length(&self, length: usize, least: usize) -> Result<usize, CodecError> {
         if length > self.rest.len() / least {
             return Err(CodecError::new(format!(
                 "{length} elements are declared, but only {} bytes follow",

@@ -17,12 +17,17 @@ pub fn encode(value: &Value, kind: &Type) -> Result<Vec<u8>, CodecError> {
         1
     };
     let mut bytes = Vec::with_capacity(16 * width);
-    put(&mut bytes, value, kind, 0)?;
+    put_value(&mut bytes, value, kind, 0)?;
     Ok(bytes)
 }
 
 /// Appends the MessagePack of a value of the type `kind`, which is nested `depth` levels deep.
-fn put(out: &mut Vec<u8>, value: &Value, kind: &Type, depth: usize) -> Result<(), CodecError> {
+fn put_value(
+    out: &mut Vec<u8>,
+    value: &Value,
+    kind: &Type,
+    depth: usize,
+) -> Result<(), CodecError> {
     if depth > MAX_DEPTH {
         return Err(CodecError::new(format!(
             "nested more than {MAX_DEPTH} deep"
@@ -34,9 +39,9 @@ fn put(out: &mut Vec<u8>, value: &Value, kind: &Type, depth: usize) -> Result<()
         (value, Type::Dynamic) => {
             let implied = Type::implied(value);
             array_header(out, 2)?;
-            let text = serde_json::to_vec(&crate::json::Spelled(&implied)).map_err(broken)?;
+            let text = serde_json::to_vec(&crate::json::ProtocolForm(&implied)).map_err(broken)?;
             write::write_bin(out, &text).map_err(broken)?;
-            put(out, value, &implied, depth + 1)?;
+            put_value(out, value, &implied, depth + 1)?;
         }
         (Value::Bool(truth), Type::Bool) => out.push(if *truth { 0xc3 } else { 0xc2 }),
         (Value::Number(number), Type::Number) => put_number(out, number)?,
@@ -44,14 +49,14 @@ fn put(out: &mut Vec<u8>, value: &Value, kind: &Type, depth: usize) -> Result<()
         (Value::List(elements), Type::List(element) | Type::Set(element)) => {
             array_header(out, elements.len())?;
             for (value, index) in elements.iter().zip(0..) {
-                put(out, value, element, depth + 1)
+                put_value(out, value, element, depth + 1)
                     .map_err(|error| error.below(PathStep::Index(index)))?;
             }
         }
         (Value::List(elements), Type::Tuple(kinds)) if elements.len() == kinds.len() => {
             array_header(out, elements.len())?;
             for ((value, kind), index) in elements.iter().zip(kinds).zip(0..) {
-                put(out, value, kind, depth + 1)
+                put_value(out, value, kind, depth + 1)
                     .map_err(|error| error.below(PathStep::Index(index)))?;
             }
         }
@@ -59,7 +64,7 @@ fn put(out: &mut Vec<u8>, value: &Value, kind: &Type, depth: usize) -> Result<()
             map_header(out, entries.len())?;
             for (key, value) in entries {
                 put_text(out, key)?;
-                put(out, value, element, depth + 1)
+                put_value(out, value, element, depth + 1)
                     .map_err(|error| error.below(PathStep::Key(key.clone())))?;
             }
         }
@@ -67,7 +72,7 @@ fn put(out: &mut Vec<u8>, value: &Value, kind: &Type, depth: usize) -> Result<()
             map_header(out, kinds.len())?;
             crate::codec::attributes(entries, kinds, |name, value, kind| {
                 put_text(out, name)?;
-                put(out, value, kind, depth + 1)
+                put_value(out, value, kind, depth + 1)
             })?;
         }
         _ => return Err(CodecError::new(format!("not a {kind}"))),
