@@ -136,10 +136,11 @@ impl Interner {
         self.texts.push(Arc::from(text));
         if 2 * self.texts.len() > self.slots.len() {
             let larger = vec![Slot::default(); (4 * self.texts.len()).next_power_of_two()];
-            std::mem::replace(&mut self.slots, larger)
-                .into_iter()
-                .filter(|slot| slot.entry != 0)
-                .for_each(|slot| self.place(slot));
+            for slot in std::mem::replace(&mut self.slots, larger) {
+                if slot.entry != 0 {
+                    self.place(slot);
+                }
+            }
         }
         let entry = self.texts.len() as u32;
         self.place(Slot { hash, entry });

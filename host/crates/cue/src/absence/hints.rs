@@ -43,9 +43,11 @@ pub(super) fn referenced_labels(code: &Code) -> Set<Label> {
 impl AbsenceSearch<'_> {
     /// Takes some comparisons from the budget for hints. Returns whether there were enough.
     pub(super) fn may_compare(&mut self, count: usize) -> bool {
-        let left = self.comparisons_left.checked_sub(count);
-        self.comparisons_left = left.unwrap_or(self.comparisons_left);
-        left.is_some()
+        if count > self.comparisons_left {
+            return false;
+        }
+        self.comparisons_left -= count;
+        true
     }
 
     /// Points to a new field with a name like the missing one, unless the reason has such a hint.

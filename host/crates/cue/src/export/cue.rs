@@ -10,7 +10,7 @@ use pravo_diag::Span;
 use super::astutil::{names, numbering, paths};
 use super::lets::Lets;
 use super::tree::{Class, Constraint, Content, Field, Openness, Problem, Tree};
-use super::type_names::named;
+use super::type_names::{Abbreviation, named};
 use crate::Kinds;
 use crate::syntax::format::{binary_text, unary_text};
 use crate::syntax::literal::quote_label;
@@ -45,10 +45,10 @@ pub fn evaluated(tree: &Tree, options: Options, files: &[ast::File]) -> String {
             writer.value(&mut out, tree);
             // A struct at the top needs no braces, nor does a value with fields beside it.
             let is_braced = fields.is_some() || matches!(tree.content, Content::Bottom(_));
-            if let Some(inner) = out
-                .strip_prefix("{\n")
-                .and_then(|out| out.strip_suffix("\n}"))
-                .filter(|_| is_braced)
+            if is_braced
+                && let Some(inner) = out
+                    .strip_prefix("{\n")
+                    .and_then(|out| out.strip_suffix("\n}"))
             {
                 out = inner.to_owned();
             }
@@ -78,36 +78,36 @@ fn imports(text: &str, files: &[ast::File]) -> String {
     let mut lines: Vec<String> = Vec::new();
     for name in used {
         let specs = files.iter().flat_map(ast::File::imports);
-        let found = specs.filter_map(|spec| {
-            let path = crate::syntax::literal::plain_string(&spec.path.text)?;
-            let own = paths::own_name(&path).to_owned();
-            let local = spec
-                .name
-                .as_ref()
-                .map_or(own.as_str(), |name| name.name.as_str());
-            let written = if local == own {
-                spec.path.text.clone()
-            } else {
-                format!("{local} {}", spec.path.text)
-            };
-            (local == name).then_some(written)
-        });
+        let found = specs.filter_map(|spec| import_line(spec, &name));
         // Text from imported packages may use standard packages that the files do not import.
         let standard = crate::packages::paths()
             .filter(|path| paths::own_name(path) == name)
             .map(|path| format!("{path:?}"));
-        lines.extend(
-            found
-                .chain(standard)
-                .take(1)
-                .filter(|line| !lines.contains(line))
-                .collect::<Vec<_>>(),
-        );
+        if let Some(line) = found.chain(standard).next()
+            && !lines.contains(&line)
+        {
+            lines.push(line);
+        }
     }
     match lines.as_slice() {
         [] => String::new(),
         [only] => format!("import {only}\n\n"),
         many => format!("import (\n\t{}\n)\n\n", many.join("\n\t")),
+    }
+}
+
+/// The text of an import, if the import gives its package the name `wanted`.
+fn import_line(spec: &ast::ImportSpec, wanted: &str) -> Option<String> {
+    let path = crate::syntax::literal::plain_string(&spec.path.text)?;
+    let own = paths::own_name(&path);
+    let local = spec.name.as_ref().map_or(own, |name| name.name.as_str());
+    if local != wanted {
+        return None;
+    }
+    if local == own {
+        Some(spec.path.text.clone())
+    } else {
+        Some(format!("{local} {}", spec.path.text))
     }
 }
 
@@ -266,7 +266,9 @@ impl ValueWriter {
                     }
                     self.spelled(out, element);
                 }
-                if let Some(rest) = rest.as_deref().filter(|_| self.is_schema) {
+                if self.is_schema
+                    && let Some(rest) = rest.as_deref()
+                {
                     out.push_str(if elements.is_empty() { "..." } else { ", ..." });
                     if !matches!(rest.content, Content::Kinds(Kinds::TOP)) {
                         self.spelled(out, rest);
@@ -302,7 +304,11 @@ impl ValueWriter {
     }
 
     fn constraints(&self, out: &mut String, kinds: Kinds, constraints: &[Constraint]) {
-        let (mut parts, rest, behind) = named(kinds, constraints);
+        let Abbreviation {
+            leading_types: mut parts,
+            constraints: rest,
+            trailing_types,
+        } = named(kinds, constraints);
         for constraint in rest {
             let mut text = String::new();
             match constraint {
@@ -314,7 +320,7 @@ impl ValueWriter {
             }
             parts.push(text);
         }
-        parts.extend(behind);
+        parts.extend(trailing_types);
         out.push_str(&parts.join(" & "));
     }
 }

@@ -82,10 +82,13 @@ impl<'g> Writer<'g> {
     }
 
     fn value(&mut self, node: Node, depth: usize) -> Result<(), Unwritten> {
-        match shapes::concrete(self.graph, &self.order, node)
-            .filter(|_| depth <= MAXIMUM_DEPTH)
-            .ok_or(Unwritten::NotConcrete)?
-        {
+        let concrete =
+            shapes::concrete(self.graph, &self.order, node).ok_or(Unwritten::NotConcrete)?;
+        if depth > MAXIMUM_DEPTH {
+            return Err(Unwritten::NotConcrete);
+        }
+
+        match concrete {
             Concrete::Scalar(Scalar::Text(text)) => {
                 write_string(&mut self.out, self.graph.scalars.texts.get(text), false)
             }

@@ -54,7 +54,8 @@ impl Lets {
         let mut used = vec![false; all.len()];
         while let Some(name) = wanted.pop() {
             for ((declared, value), used) in all.iter().zip(used.iter_mut()) {
-                if *declared == name && !std::mem::replace(used, true) {
+                if *declared == name && !*used {
+                    *used = true;
                     let value = crate::syntax::format_expression(
                         value,
                         "",

@@ -54,7 +54,8 @@ impl<'a> Problems<'a> {
 
     /// Follows plain references to the incomplete node behind them, and returns it with its spans.
     fn behind_reference(&self, node: Node, spans: &[Span]) -> (Node, Vec<Span>) {
-        let (mut node, mut spans) = (node, spans.to_vec());
+        let mut node = node;
+        let mut spans = spans.to_vec();
         for _ in 0..64 {
             let [span] = spans.as_slice() else { break };
             let origins = self.session.origins(node);

@@ -119,10 +119,8 @@ impl TreeBuilder<'_> {
                 bounds,
                 validators,
             } => {
-                let (arguments, names) = (
-                    details::validator_arguments(self.session.graph(), node),
-                    details::validator_names(self.session.graph(), node),
-                );
+                let arguments = details::validator_arguments(self.session.graph(), node);
+                let names = details::validator_names(self.session.graph(), node);
                 let equalities = self.equalities(node, depth)?;
                 self.constraint(
                     kinds,
@@ -358,11 +356,11 @@ impl TreeBuilder<'_> {
             let written = self.problems().text(*span).unwrap_or("_");
             // A function that is called through an alias is shown by its own name.
             let (callee, rest) = written.split_at(written.find('(').unwrap_or(written.len()));
-            let own = names
-                .get(at)
-                .and_then(Option::as_deref)
-                .filter(|_| !callee.contains('.'));
-            let written = &*format!("{}{rest}", own.unwrap_or(callee));
+            let function = match names.get(at) {
+                Some(Some(own)) if !callee.contains('.') => own.as_str(),
+                _ => callee,
+            };
+            let written = &*format!("{}{rest}", function);
             let evaluated = arguments
                 .get(at)
                 .and_then(|arguments| evaluated_call(written, arguments));

@@ -90,12 +90,20 @@ const LARGEST_FLOAT32: &str = "3.40282346638528859811704183484516925440e+38";
 
 const LARGEST_FLOAT64: &str = "1.797693134862315708145274237317043567981e+308";
 
-/// The index and value of a lower or upper bound, and whether it is inclusive.
+/// A lower or upper bound on a number.
+struct NumberBound {
+    /// The position of the bound among the constraints.
+    index: usize,
+    limit: Number,
+    is_inclusive: bool,
+}
+
+/// Finds the first bound on a number that has one of the two operators.
 fn number_bound(
     constraints: &[&Constraint],
     exclusive: ast::UnaryOperator,
     inclusive: ast::UnaryOperator,
-) -> Option<(usize, Number, bool)> {
+) -> Option<NumberBound> {
     constraints
         .iter()
         .enumerate()
@@ -104,9 +112,11 @@ fn number_bound(
                 if *operator == exclusive || *operator == inclusive =>
             {
                 match &operand.content {
-                    Content::Scalar(Value::Number(number)) => {
-                        Some((at, number.clone(), *operator == inclusive))
-                    }
+                    Content::Scalar(Value::Number(number)) => Some(NumberBound {
+                        index: at,
+                        limit: number.clone(),
+                        is_inclusive: *operator == inclusive,
+                    }),
                     _ => None,
                 }
             }
@@ -114,12 +124,16 @@ fn number_bound(
         })
 }
 
-/// Splits constraints into leading type names, the remaining constraints, and trailing type names.
-/// `int & >=0 & <=255` is `uint8`.
-pub(super) fn named(
-    kinds: Kinds,
-    constraints: &[Constraint],
-) -> (Vec<String>, Vec<&Constraint>, Vec<String>) {
+/// The operands of `&` that a constrained value is written with, in the order of these fields.
+pub(super) struct Abbreviation<'c> {
+    pub leading_types: Vec<String>,
+    /// The constraints that no type name stands for.
+    pub constraints: Vec<&'c Constraint>,
+    pub trailing_types: Vec<String>,
+}
+
+/// Replaces kinds and bounds by type names where possible: `int & >=0 & <=255` becomes `uint8`.
+pub(super) fn named(kinds: Kinds, constraints: &[Constraint]) -> Abbreviation<'_> {
     use ast::UnaryOperator as Operator;
     let all: Vec<&Constraint> = constraints.iter().collect();
     let is_integer = kinds == Kinds::INT;
@@ -134,40 +148,52 @@ pub(super) fn named(
     let low = number_bound(&all, Operator::Greater, Operator::GreaterOrEqual);
     let high = number_bound(&all, Operator::Less, Operator::LessOrEqual);
     let zero = Number::Int(0);
-    let (Some((low_at, low, low_included)), Some((high_at, high, high_included))) =
-        (low.clone(), high)
-    else {
-        let is_unsigned = matches!(&low, Some((_, low, true)) if *low == zero);
+    let is_unsigned = low
+        .as_ref()
+        .is_some_and(|low| low.is_inclusive && low.limit == zero);
+    let (Some(low), Some(high)) = (low, high) else {
         return if is_integer && all.len() == 1 && is_unsigned {
-            (vec!["uint".to_owned()], Vec::new(), Vec::new())
+            Abbreviation {
+                leading_types: vec!["uint".to_owned()],
+                constraints: Vec::new(),
+                trailing_types: Vec::new(),
+            }
         } else {
-            (explicit, all, Vec::new())
+            Abbreviation {
+                leading_types: explicit,
+                constraints: all,
+                trailing_types: Vec::new(),
+            }
         };
     };
     let mut kept: Vec<usize> = (0..all.len())
-        .filter(|at| *at != low_at && *at != high_at)
+        .filter(|at| *at != low.index && *at != high.index)
         .collect();
     let types = number_types(is_integer);
-    let found = types
-        .iter()
-        .find(|(_, least, most)| low_included && high_included && *least == low && *most == high);
+    let found = types.iter().find(|(_, least, most)| {
+        low.is_inclusive && high.is_inclusive && *least == low.limit && *most == high.limit
+    });
     let mut front = Vec::new();
     if let Some((name, ..)) = found {
         front.push((*name).to_owned());
     } else {
-        kept.insert(0, high_at);
-        if is_integer && !low.is_negative() {
+        kept.insert(0, high.index);
+        if is_integer && !low.limit.is_negative() {
             front.push("uint".to_owned());
         } else if is_integer {
             front.push("int".to_owned());
         }
-        if !(is_integer && low_included && low == zero) {
-            kept.insert(0, low_at);
+        if !(is_integer && is_unsigned) {
+            kept.insert(0, low.index);
         }
     }
     let rest = kept
         .into_iter()
         .filter_map(|at| all.get(at).copied())
         .collect();
-    (front, rest, if is_integer { Vec::new() } else { explicit })
+    Abbreviation {
+        leading_types: front,
+        constraints: rest,
+        trailing_types: if is_integer { Vec::new() } else { explicit },
+    }
 }

@@ -137,10 +137,9 @@ impl Questions {
         question.marks = marks;
         self.answered.push(id);
         self.before_last_answer = count;
-        question
-            .waiters
-            .iter()
-            .for_each(|waiter| _ = self.waits.remove(&(id, *waiter)));
+        for waiter in &question.waiters {
+            self.waits.remove(&(id, *waiter));
+        }
         std::mem::take(&mut question.waiters)
     }
 }

@@ -154,7 +154,8 @@ impl Tracer {
     /// Takes the sensitive mark off what the running task has read.
     pub(crate) fn reveal_reads(&mut self) {
         let mut trace = self.traces.get(self.reads);
-        (trace.marks.sensitive, trace.guard_marks.sensitive) = (false, false);
+        trace.marks.sensitive = false;
+        trace.guard_marks.sensitive = false;
         self.reads = self.traces.intern_as(trace, self.reads_given());
     }
 

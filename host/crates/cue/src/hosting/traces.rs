@@ -93,7 +93,9 @@ impl Traces {
         }
         *self.ids.entry((trace, is_given)).or_insert_with(|| {
             let id = self.traces.push(trace);
-            self.given.extend(is_given.then_some(id));
+            if is_given {
+                self.given.insert(id);
+            }
             id
         })
     }
@@ -113,10 +115,8 @@ impl Traces {
 
     /// The trace of an answer.
     pub fn of_answer(&mut self, owner: Node, question: QuestionId, marks: Marks) -> TraceId {
-        let (owners, asks) = (
-            NodeSet(self.sets.one(owner.0)),
-            QuestionSet(self.sets.one(question.0)),
-        );
+        let owners = NodeSet(self.sets.one(owner.0));
+        let asks = QuestionSet(self.sets.one(question.0));
         self.intern(Trace {
             owners,
             asks,
@@ -167,7 +167,8 @@ impl Traces {
         if let Some(id) = self.unions.get(&key) {
             return *id;
         }
-        let (x, y) = (self.get(a), self.get(b));
+        let x = self.get(a);
+        let y = self.get(b);
         let joined = Trace {
             owners: NodeSet(self.sets.union(x.owners.0, y.owners.0)),
             asks: QuestionSet(self.sets.union(x.asks.0, y.asks.0)),
@@ -217,7 +218,8 @@ impl Traces {
     /// A trace without its marks and those of its guards.
     pub fn without_marks(&mut self, id: TraceId) -> TraceId {
         let mut trace = self.get(id);
-        (trace.marks, trace.guard_marks) = Default::default();
+        trace.marks = Marks::default();
+        trace.guard_marks = Marks::default();
         self.intern_as(trace, self.is_given(id))
     }
 

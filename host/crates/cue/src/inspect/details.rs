@@ -92,7 +92,8 @@ pub(crate) fn names_to(
     node: Node,
     top: Node,
 ) -> Result<(Vec<String>, Node), &'static str> {
-    let (mut names, mut at) = (Vec::new(), node);
+    let mut names = Vec::new();
+    let mut at = node;
     while at != top && graph.node(at).parent != NO_NODE {
         let data = graph.node(at);
         match data.label.kind() {

@@ -155,19 +155,15 @@ fn decompose_struct(
     });
     let embedded: Vec<ExprId> = embedded.collect();
     let structs = &eval.graph.node(eval.graph.deref(node)).structs;
-    let frame = structs
+    let instance = structs
         .iter()
-        .find(
-            |StructInfo {
-                 literal: other,
-                 frame,
-                 ..
-             }| *other == literal && eval.graph.frame(*frame).up == env,
-        )
-        .map(|StructInfo { frame, .. }| *frame);
-    let Some(frame) = frame.filter(|_| !embedded.is_empty()) else {
+        .find(|info| info.literal == literal && eval.graph.frame(info.frame).up == env);
+    let Some(&StructInfo { frame, .. }) = instance else {
         return Ok(Composition::Atom);
     };
+    if embedded.is_empty() {
+        return Ok(Composition::Atom);
+    }
     let mut parts = embedded
         .iter()
         .map(|value| isolate(eval, *value, frame, node))

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use thin_vec::ThinVec;
 
 use crate::eval::Evaluator;
-use crate::graph::{Conjunct, Flags, Graph, Matcher, Pattern, Run, Stop, StructInfo};
+use crate::graph::{Conjunct, Flags, Graph, Matcher, Pattern, Run, StructInfo};
 use crate::intern::{Label, LabelKind};
 use crate::limits::LimitExceeded;
 use crate::order::sharing;
@@ -151,27 +151,20 @@ pub(crate) fn patterns(
             let Declared::Pattern { pattern, slot } = declared else {
                 continue;
             };
-            let made = (|| {
-                let pattern = eval.inline_node(*pattern, frame, node);
-                let value = eval.graph.new_node(node, Label::NONE, Presence::Optional);
-                eval.graph.set(value, Flags::FORCE_SEALED);
-                let env = if slot.framed {
-                    eval.graph.alias_frame(frame, value, Label::NONE)
-                } else {
-                    frame
-                };
-                let info = cycles::optional_info(&mut eval.graph, info);
-                eval.add_conjunct(
-                    value,
-                    Conjunct {
-                        expr: slot.value,
-                        env,
-                        info,
-                    },
-                )?;
-                Ok::<_, Stop>((pattern, value))
-            })();
-            if let Ok((pattern, value)) = made {
+            let pattern = eval.inline_node(*pattern, frame, node);
+            let value = placeholder(&mut eval.graph, node);
+            let env = if slot.framed {
+                eval.graph.alias_frame(frame, value, Label::NONE)
+            } else {
+                frame
+            };
+            let info = cycles::optional_info(&mut eval.graph, info);
+            let conjunct = Conjunct {
+                expr: slot.value,
+                env,
+                info,
+            };
+            if eval.add_conjunct(value, conjunct).is_ok() {
                 eval.settle_now(pattern)?;
                 eval.settle_now(value)?;
                 out.push((eval.graph.deref(pattern), eval.graph.deref(value)));
@@ -211,7 +204,8 @@ pub(crate) fn all_fields(eval: &mut Evaluator, node: Node) -> Run<Vec<FieldArc>>
     };
     let mut fields = Vec::new();
     for arc in order {
-        let (label, presence) = (eval.graph.node(arc).label, eval.graph.node(arc).presence);
+        let label = eval.graph.node(arc).label;
+        let presence = eval.graph.node(arc).presence;
         if let Some(class) = class(label) {
             eval.ensure(arc)?;
             fields.push(FieldArc {

@@ -50,8 +50,10 @@ pub enum Holds {
 impl Gap {
     /// Looks for a value at any depth. Definitions are searched only where they are used.
     pub(crate) fn search(&self, graph: &Graph, is_wanted: impl Fn(&Outline) -> bool) -> Holds {
-        let (mut open, mut result) = (self.values.clone(), Holds::No);
-        let (mut expressions, mut nodes) = (Set::default(), Set::default());
+        let mut open = self.values.clone();
+        let mut result = Holds::No;
+        let mut expressions = Set::default();
+        let mut nodes = Set::default();
         while let Some(value) = open.pop() {
             let is_new = match &value {
                 Potential::Expr(expr, Scope::Frame(frame)) => {
@@ -84,7 +86,7 @@ impl Gap {
 
 pub(crate) fn of(eval: &mut Evaluator, node: Node) -> Vec<Gap> {
     if eval.graph.is_undecided(node) {
-        return Vec::from_iter(of_choice(eval, node));
+        return of_choice(eval, node).into_iter().collect();
     }
     if eval.graph.is_released(node) && !eval.graph.has(node, Flags::HOSTED) {
         eval.effects.inherit(&mut eval.graph, node, node);
@@ -106,9 +108,11 @@ pub(crate) fn of(eval: &mut Evaluator, node: Node) -> Vec<Gap> {
                 }),
         );
     }
-    let (mut gaps, mut positions) = (Vec::new(), Map::default());
+    let mut gaps = Vec::new();
+    let mut positions = Map::default();
     for (place, id) in parts {
-        let (effect, cause) = (eval.effects.get(id).clone(), eval.effects.cause_of(id));
+        let effect = eval.effects.get(id).clone();
+        let cause = eval.effects.cause_of(id);
         let position = *positions.entry((effect.cause, place)).or_insert_with(|| {
             gaps.push(Gap {
                 at: Some(cause.at).filter(|at| *at != NOWHERE),
@@ -140,12 +144,13 @@ fn constraints(eval: &mut Evaluator, node: Node, place: Place) -> Vec<Potential>
     let graph = &eval.graph;
     let skipped = eval.effects.constraints(graph, node, label);
     values.extend(skipped.map(|effect| effect.value.clone()));
-    for literal in graph
-        .node(node)
-        .structs
-        .iter()
-        .filter(|_| graph.node(node).has_constraints)
-    {
+    let data = graph.node(node);
+    let literals: &[_] = if data.has_constraints {
+        &data.structs
+    } else {
+        &[]
+    };
+    for literal in literals {
         for declared in graph.code().declarations(literal.literal) {
             if let Declared::Field(field) = declared
                 && field.presence != Presence::Member
@@ -163,19 +168,24 @@ fn constraints(eval: &mut Evaluator, node: Node, place: Place) -> Vec<Potential>
 }
 
 fn of_choice(eval: &mut Evaluator, node: Node) -> Option<Gap> {
-    let (graph, state) = (&eval.graph, eval.graph.state(node)?);
-    let mut branches = state.disjuncts.iter();
-    branches.find(|(branch, _)| matches!(branch, Disjunct::Node(fork) if graph.has_structure(graph.deref(*fork))))?;
+    let graph = &eval.graph;
+    let state = eval.graph.state(node)?;
+    let has_composite_branch = state.disjuncts.iter().any(|(branch, _)| match branch {
+        Disjunct::Node(fork) => graph.has_structure(graph.deref(*fork)),
+        _ => false,
+    });
+    if !has_composite_branch {
+        return None;
+    }
     let disjunction = state
         .decided
         .last()
         .map(|mark| spans::of_expr(graph, mark.expr));
-    let spans = Vec::from_iter(
-        spans::of_node(graph, node)
-            .into_iter()
-            .chain(disjunction)
-            .filter(|at| *at != NOWHERE),
-    );
+    let spans: Vec<Span> = spans::of_node(graph, node)
+        .into_iter()
+        .chain(disjunction)
+        .filter(|at| *at != NOWHERE)
+        .collect();
     let reason = Reason::Text(format!(
         "incomplete value: {} alternatives fit, and none of them is the only default",
         state.disjuncts.len()

@@ -110,27 +110,27 @@ pub(crate) fn shape(graph: &Graph, node: Node) -> Shape {
             open,
         };
     }
-    let (bounds, validators) = data
-        .state
-        .as_ref()
-        .map_or((Vec::new(), Vec::new()), |state| {
-            let mut bounds = state.bounds.to_vec();
-            bounds.sort_by_key(|bound| spans::of_expr(graph, bound.expr));
-            (
-                bounds
-                    .iter()
-                    .map(|bound| (bound.operator, graph.scalars.value(bound.value)))
-                    .collect(),
-                state
-                    .validators
-                    .iter()
-                    .filter(|validator| !matches!(validator.check, Check::Equality(..)))
-                    .map(|validator| validator.expr)
-                    .chain(state.function)
-                    .map(|expr| spans::of_expr(graph, expr))
-                    .collect(),
-            )
-        });
+    let Some(state) = &data.state else {
+        return Shape::Constraint {
+            kinds: data.kinds,
+            bounds: Vec::new(),
+            validators: Vec::new(),
+        };
+    };
+    let mut bounds = state.bounds.to_vec();
+    bounds.sort_by_key(|bound| spans::of_expr(graph, bound.expr));
+    let bounds = bounds
+        .iter()
+        .map(|bound| (bound.operator, graph.scalars.value(bound.value)))
+        .collect();
+    let validators = state
+        .validators
+        .iter()
+        .filter(|validator| !matches!(validator.check, Check::Equality(..)))
+        .map(|validator| validator.expr)
+        .chain(state.function)
+        .map(|expr| spans::of_expr(graph, expr))
+        .collect();
     Shape::Constraint {
         kinds: data.kinds,
         bounds,
@@ -198,7 +198,10 @@ pub(crate) fn concrete(graph: &Graph, order: &FieldOrder, node: Node) -> Option<
 
 /// The default of a disjunction, if it has one that is decided.
 pub(crate) fn default_choice(graph: &Graph, node: Node) -> Option<Choice> {
-    let node = Some(graph.deref(node)).filter(|node| !graph.is_choosing(*node))?;
+    let node = graph.deref(node);
+    if graph.is_choosing(node) {
+        return None;
+    }
     Some(match graph.default_of(node)? {
         Disjunct::Scalar(scalar) => Choice::Scalar(graph.scalars.value(scalar)),
         Disjunct::Kinds(kinds) => Choice::Kinds(kinds),

@@ -16,7 +16,8 @@ pub(crate) fn subsumes(eval: &mut Evaluator, wide: Node, narrow: Node) -> Run<bo
             eval.step(node, ExprId::NONE)?;
             eval.ensure(node)?;
         }
-        let (wide, narrow) = (eval.graph.deref(wide), eval.graph.deref(narrow));
+        let wide = eval.graph.deref(wide);
+        let narrow = eval.graph.deref(narrow);
         if wide == narrow {
             return Ok(true);
         }
@@ -28,7 +29,8 @@ pub(crate) fn subsumes(eval: &mut Evaluator, wide: Node, narrow: Node) -> Run<bo
             [] => vec![branches::as_disjunct(&eval.graph, node)],
             many => many.iter().map(|(disjunct, _)| *disjunct).collect(),
         };
-        let (all, some) = (disjuncts(wide), disjuncts(narrow));
+        let all = disjuncts(wide);
+        let some = disjuncts(narrow);
         for part in some {
             let mut covered = false;
             for whole in &all {
@@ -104,7 +106,8 @@ fn subsumes_node(eval: &mut Evaluator, wide: Node, narrow: Node) -> Run<bool> {
 fn subsumes_struct(eval: &mut Evaluator, wide: Node, narrow: Node) -> Run<bool> {
     fields::optional_fields(eval, wide);
     for arc in eval.graph.node(wide).arcs.clone() {
-        let (label, presence) = (eval.graph.node(arc).label, eval.graph.node(arc).presence);
+        let label = eval.graph.node(arc).label;
+        let presence = eval.graph.node(arc).presence;
         let other = eval
             .graph
             .find_arc(narrow, label)
@@ -121,14 +124,10 @@ fn subsumes_struct(eval: &mut Evaluator, wide: Node, narrow: Node) -> Run<bool> 
 }
 
 fn subsumes_list(eval: &mut Evaluator, wide: Node, narrow: Node) -> Run<bool> {
-    let (rest, other_rest) = (
-        fields::any_element(eval, wide)?,
-        fields::any_element(eval, narrow)?,
-    );
-    let (all, some) = (
-        fields::elements(eval, wide)?,
-        fields::elements(eval, narrow)?,
-    );
+    let rest = fields::any_element(eval, wide)?;
+    let other_rest = fields::any_element(eval, narrow)?;
+    let all = fields::elements(eval, wide)?;
+    let some = fields::elements(eval, narrow)?;
     if some.len() < all.len() || rest.is_none() && (some.len() > all.len() || other_rest.is_some())
     {
         return Ok(false);

@@ -55,7 +55,8 @@ pub(super) struct Sorter<'g> {
 impl<'g> Sorter<'g> {
     /// `None` if the node's parts are in order as they are.
     pub fn of(graph: &'g Graph, node: Node) -> Option<Self> {
-        let (timeline, data) = (&graph.timeline, graph.node(node));
+        let timeline = &graph.timeline;
+        let data = graph.node(node);
         if !timeline.has_late_parts(node) || data.arcs.len() <= 1 {
             return None;
         }
@@ -161,7 +162,8 @@ impl<'g> Sorter<'g> {
 
     /// Sorts parts, which are given in the order of their arrival.
     pub fn sorted<T: Copy>(&self, parts: impl Iterator<Item = (T, StepId)>) -> Vec<T> {
-        let (mut sorted, mut late) = (Vec::new(), Vec::new());
+        let mut sorted = Vec::new();
+        let mut late = Vec::new();
         for (part, step) in parts {
             match self.timeline.is_late(step).then(|| self.place(step)) {
                 Some(place) if place.time.round > 0 => late.push((part, place)),
@@ -395,7 +397,8 @@ fn sole_answer(graph: &Graph, node: Node) -> Option<QuestionId> {
 
 /// The late steps among some steps and behind them.
 fn with_causes(timeline: &Timeline, steps: &[StepId]) -> Set<StepId> {
-    let (mut open, mut found) = (steps.to_vec(), Set::default());
+    let mut open = steps.to_vec();
+    let mut found = Set::default();
     while let Some(step) = open.pop() {
         if timeline.is_late(step) && found.insert(step) {
             open.push(timeline.cause(step));

@@ -141,7 +141,8 @@ fn field_conjuncts(
     };
     let path = |info: InfoId| provenance::path_to(graph, &data, info);
     for (number, arc) in arcs.iter().enumerate() {
-        let (conjuncts, arc) = (data.conjuncts_of(graph, *arc), graph.node(*arc));
+        let conjuncts = data.conjuncts_of(graph, *arc);
+        let arc = graph.node(*arc);
         let declared = conjuncts
             .iter()
             .filter_map(|conjunct| fields.of(conjunct.expr).first());

@@ -44,7 +44,8 @@ pub(super) fn of_node(
             || reference.is_some_and(|reference| operands.has_reference(reference));
         let dynamic = declarations.iter().any(is_computed);
         let repeated_by = structure.and_then(|structure| structure.repeated_by);
-        let (file, position) = (position.file.0, (position.file.0, position.start));
+        let file = position.file.0;
+        let position = (position.file.0, position.start);
         OrderSource {
             literal: Some(*literal),
             given: Vec::new(),
@@ -97,7 +98,8 @@ fn of_data(
     let source = |(reference, given): (Option<ExprId>, Vec<usize>)| {
         let position = reference.map_or(NOWHERE, |expr| spans::of_expr(graph, expr));
         let explicit = reference.is_some_and(|reference| operands.has_reference(reference));
-        let (file, position) = (position.file.0, (position.file.0, position.start));
+        let file = position.file.0;
+        let position = (position.file.0, position.start);
         OrderSource {
             literal: None,
             given,
@@ -115,7 +117,8 @@ fn of_data(
 /// The conjuncts of some arcs that are data, each with the index of its arc. The answers to questions
 /// of the arcs themselves come last.
 fn data_conjuncts(graph: &Graph, data: View<'_>, arcs: &[Node]) -> Vec<(Conjunct, usize)> {
-    let (mut given, mut answers) = (Vec::new(), Vec::new());
+    let mut given = Vec::new();
+    let mut answers = Vec::new();
     for (at, &arc) in arcs.iter().enumerate() {
         let field = graph.node(arc);
         for &conjunct in field.conjuncts.iter().filter(|one| one.expr.is_datum()) {

@@ -49,7 +49,10 @@ impl Code {
 
     /// Whether an expression, or an operand of its `&`, is a call of `close`.
     pub(crate) fn calls_close(&self, expr: ExprId) -> bool {
-        let is_call = |expr: ExprId| matches!(self.expr(expr), Expr::Call(operands) if self.expr(self.callee(operands)) == Expr::Core(Core::Close));
+        let is_call = |expr: ExprId| match self.expr(expr) {
+            Expr::Call(operands) => self.expr(self.callee(operands)) == Expr::Core(Core::Close),
+            _ => false,
+        };
         if let Expr::Unify(operands) = self.expr(expr) {
             self.operand_ids(operands).any(is_call)
         } else {
@@ -238,10 +241,10 @@ impl Code {
         let mut branches = code
             .operand_ids(operands)
             .filter(|branch| code.expr(*branch) != Expr::Null);
-        branches
-            .next()
-            .filter(|_| branches.next().is_none())
-            .unwrap_or(declared)
+        match branches.next() {
+            Some(only) if branches.next().is_none() => only,
+            _ => declared,
+        }
     }
 
     /// The type that a list or struct literal gives to a label.

@@ -14,12 +14,10 @@ const LOOK_BELOW: u32 = 1_000;
 /// The node at which a structural cycle is reported: where its reference is written, looking
 /// through aliases and operands.
 pub(super) fn cycle_node(graph: &Graph, bottom: &BottomData) -> Node {
-    let Some(span) = bottom
-        .spans
-        .first()
-        .copied()
-        .filter(|_| bottom.code == ErrorCode::Structural)
-    else {
+    if bottom.code != ErrorCode::Structural {
+        return bottom.node;
+    }
+    let Some(&span) = bottom.spans.first() else {
         return bottom.node;
     };
     let mut node = bottom.node;

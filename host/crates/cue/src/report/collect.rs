@@ -36,7 +36,8 @@ fn repeats_error(graph: &Graph, node: Node, top: Node) -> bool {
     let above = |node: &Node| Some(graph.node(*node).parent).filter(|above| *above != NO_NODE);
     let mut path = std::iter::successors(Some(original), above)
         .take_while(|node| *node == top || is_there(node));
-    let (own, other) = (graph.node(node).bottom, graph.node(original).bottom);
+    let own = graph.node(node).bottom;
+    let other = graph.node(original).bottom;
     other != BottomId::NONE
         && graph.code_of(other) == graph.code_of(own)
         && path.any(|node| node == top)

@@ -60,7 +60,9 @@ impl Report<'_> {
         let mut spans = closest
             .and_then(|closest| self.graph.bottom_data(closest))
             .map_or_else(Vec::new, |closest| closest.spans.clone());
-        if let (Some(_), Some(first)) = (self.enumeration(data), spans.first().copied()) {
+        if self.enumeration(data).is_some()
+            && let Some(first) = spans.first().copied()
+        {
             // No branch is closer than another: point at the value and the disjunction only.
             spans.retain(|span| *span != first);
         }

@@ -38,10 +38,8 @@ impl Report<'_> {
                 if !self.graph.declares_constraint(*node, *label)
                     && self.is_self_reference(*node, data.node) =>
             {
-                let (own, label) = (
-                    paths::label_text(self.graph, self.graph.node(data.node).label),
-                    paths::label_text(self.graph, *label),
-                );
+                let own = paths::label_text(self.graph, self.graph.node(data.node).label);
+                let label = paths::label_text(self.graph, *label);
                 format!("{own} refers to this field itself, which has no field {label}")
             }
             Reason::Undefined(label, _) => {

@@ -74,12 +74,10 @@ impl Report<'_> {
     /// A small struct literal for a message. Not where values can be marked: a field may turn out
     /// to be a secret.
     fn literal_text(&self, literal: StructId) -> Option<String> {
-        let declarations = &self
-            .graph
-            .code()
-            .struct_literal(literal)
-            .filter(|_| !self.tracer.is_active())?
-            .declarations;
+        if self.tracer.is_active() {
+            return None;
+        }
+        let declarations = &self.graph.code().struct_literal(literal)?.declarations;
         let field = |declared: &Declared| match declared {
             Declared::Field(field) => Some(format!(
                 "{}:{}",
@@ -98,11 +96,10 @@ impl Report<'_> {
 
     /// A small list literal for a message.
     fn elements_text(&self, list: ListId) -> Option<String> {
-        let elements = self
-            .graph
-            .code()
-            .list(list)
-            .filter(|elements| !self.tracer.is_active() && elements.len() <= SMALL)?;
+        let elements = self.graph.code().list(list)?;
+        if self.tracer.is_active() || elements.len() > SMALL {
+            return None;
+        }
         let element = |element: &Element| match element {
             Element::Value(slot) => Some(self.part_text(slot.value)),
             _ => None,

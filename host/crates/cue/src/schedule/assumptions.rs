@@ -49,7 +49,8 @@ impl Assumptions {
 
     /// Makes a node a draft for some readers. Returns whether that is new.
     pub fn add_draft(&mut self, graph: &Graph, node: Node, readers: &[Reader]) -> bool {
-        let (draft, before) = (versions::canonical(graph, node), self.readers.len());
+        let draft = versions::canonical(graph, node);
+        let before = self.readers.len();
         self.readers
             .extend(readers.iter().map(|reader| (draft, *reader)));
         self.drafts.insert(draft) || self.readers.len() > before

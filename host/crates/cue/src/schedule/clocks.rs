@@ -196,7 +196,8 @@ impl Clocks {
 
     /// When the ancestors of a node can no longer change it, with or without their tasks in cycles.
     fn above(&mut self, graph: &Graph, node: Node, with_cycles: bool) -> Clock {
-        let (mut clock, mut path) = (Clock::default(), SmallVec::<[Label; 8]>::new());
+        let mut clock = Clock::default();
+        let mut path = SmallVec::<[Label; 8]>::new();
         for at in graph.ancestors(node) {
             let data = graph.node(at);
             if data.parent == NO_NODE || data.flags.contains(Flags::FORCE_SEALED) {

@@ -82,7 +82,8 @@ impl Deadlocks<'_> {
     /// Breaks the first deadlock that a node leads to. This is the path-based algorithm for
     /// strongly connected components, which completes a component only after all that it leads to.
     fn release_from(&mut self, start: Node, visits: &mut Map<Node, Visit>) -> bool {
-        let (mut open, mut roots) = (vec![start], vec![0]);
+        let mut open = vec![start];
+        let mut roots = vec![0];
         let mut path = vec![(0, waiting_on(self.graph, start).into_iter())];
         visits.insert(start, Visit::Open(0));
         while let Some((position, edges)) = path.last_mut() {
@@ -140,7 +141,8 @@ impl Deadlocks<'_> {
         }
         let waits = WaitGraph::new(self.graph, self.schedule, self.questions, Extent::Parts)
             .of_waits(members.iter().copied().map(Wait::Settled));
-        let (cycles, questions) = (waits.cycles(), Vec::from_iter(waits.open_questions()));
+        let cycles = waits.cycles();
+        let questions = Vec::from_iter(waits.open_questions());
         let mut runnable = waits.runnable;
         runnable.retain(|attempt| self.schedule.parked.retried.insert(*attempt));
         for (node, _) in &runnable {

@@ -252,7 +252,8 @@ impl Search<'_> {
     }
 
     fn add_node(&mut self, node: Node, out: &mut Outline) -> Kinds {
-        let (graph, data) = (self.graph, self.graph.node(node));
+        let graph = self.graph;
+        let data = self.graph.node(node);
         if !data.kinds.intersects(COMPOSITE) {
             return data.kinds;
         }
@@ -546,7 +547,8 @@ impl Search<'_> {
     }
 
     fn targets(&mut self, expr: ExprId, scope: &Scope) -> Vec<Potential> {
-        let (graph, code) = (self.graph, self.graph.code());
+        let graph = self.graph;
+        let code = self.graph.code();
         let here = |expr| Potential::Expr(expr, scope.clone());
         match code.expr(expr) {
             Expr::Field { up, label } => match scope.up(graph, up) {
@@ -596,7 +598,8 @@ impl Search<'_> {
 
     /// A field of a literal that is not evaluated. Whatever the literal is unified with can add to it.
     fn sibling(&self, literal: StructId, label: Label, scope: &Scope) -> Vec<Potential> {
-        let (code, mut values) = (self.graph.code(), Vec::new());
+        let code = self.graph.code();
+        let mut values = Vec::new();
         for declared in code.declarations(literal) {
             match declared {
                 Declared::Field(field) if field.label != label => {}
@@ -621,7 +624,8 @@ impl Search<'_> {
         if label.is_none() && !self.lists_members {
             return vec![Potential::Anything];
         }
-        let (graph, mut found) = (self.graph, Vec::new());
+        let graph = self.graph;
+        let mut found = Vec::new();
         for whole in self.resolve(whole) {
             if let (Potential::Node(node), Some(label)) = (&whole, label)
                 && graph

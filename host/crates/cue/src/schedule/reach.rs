@@ -32,7 +32,8 @@ pub(crate) fn may_compute(graph: &Graph, expr: ExprId, label: Label) -> bool {
     if !label.is_regular() {
         return false;
     }
-    let (code, texts) = (graph.code(), &graph.scalars.texts);
+    let code = graph.code();
+    let texts = &graph.scalars.texts;
     let name = texts.get(label.text());
     let is_reserved = name.starts_with('$') && !graph.exempt_fields.is_empty();
     let literal = |piece: Option<ExprId>| match piece.map(|piece| code.expr(piece)) {

@@ -29,7 +29,8 @@ impl Schedule {
         own: ComprehensionId,
         read: impl Iterator<Item = Node>,
     ) -> Vec<Wait> {
-        let (mut waits, mut seen) = (Vec::new(), Set::default());
+        let mut waits = Vec::new();
+        let mut seen = Set::default();
         for draft in
             read.filter(|node| self.assumptions.drafted.contains(node) && seen.insert(*node))
         {

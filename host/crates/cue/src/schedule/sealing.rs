@@ -59,7 +59,8 @@ pub(super) fn any_blocker(
     match wait {
         Wait::Sealed(node) => search.above(node, Path::new(), 0) || search.sources(node, &[]),
         Wait::Field(node, label) => {
-            let (node, path) = (graph.deref(node), [label]);
+            let node = graph.deref(node);
+            let path = [label];
             let may_expand = graph.state(node).is_some_and(|state| {
                 !state.cyclic.is_empty()
                     || state.tasks.is_empty() && graph.sole_question(node).is_some()
@@ -143,7 +144,8 @@ impl<'s> Search<'s> {
     }
 
     fn within(&mut self, node: Node, path: &[Label], slack: usize) -> bool {
-        let (graph, data) = (self.graph, self.graph.node(node));
+        let graph = self.graph;
+        let data = self.graph.node(node);
         let may_expand = data.phase == Phase::New
             || (data.processed as usize) < data.conjuncts.len()
             || attributes::awaits_members(graph, node);

@@ -117,7 +117,9 @@ impl Search<'_> {
 
     /// What a node has read, waits for or points at.
     fn inputs(&self, node: Node) -> Vec<Vertex> {
-        let (graph, traces, data) = (self.graph, &self.tracer.traces, self.graph.node(node));
+        let graph = self.graph;
+        let traces = &self.tracer.traces;
+        let data = self.graph.node(node);
         let owner = |node| Vertex::Owner(graph.deref(node));
         let read = traces.node_difference(
             traces.get(data.trace).owners,

@@ -197,7 +197,8 @@ impl<'e> WaitGraph<'e> {
         if self.extent != Extent::Parts || target.is_none() {
             return self.connect(from, target, Edge::Needs);
         }
-        let (finality, only) = (&self.graph.finality, [wait]);
+        let finality = &self.graph.finality;
+        let only = [wait];
         for part in finality
             .parts
             .get(&(reader, wait))
@@ -228,7 +229,8 @@ impl<'e> WaitGraph<'e> {
     }
 
     fn add_node(&mut self, from: Vertex, node: Node) {
-        let (graph, state) = (self.graph, self.graph.state(node));
+        let graph = self.graph;
+        let state = self.graph.state(node);
         let waits = state.map_or(&[][..], |state| &state.waits);
         let tasks = state.map_or(&[][..], |state| &state.tasks);
         let mut is_waiting = self.connect(

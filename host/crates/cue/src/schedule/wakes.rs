@@ -223,11 +223,9 @@ impl Simulation<'_> {
     }
 
     fn attempt(&mut self, node: Node) {
-        let (graph, waits, own) = (
-            self.graph,
-            self.waits.by_node.get(&node),
-            self.progress(node),
-        );
+        let graph = self.graph;
+        let waits = self.waits.by_node.get(&node);
+        let own = self.progress(node);
         let Some(waits) = waits.filter(|_| own.is_ready && !own.is_running && !own.is_settled)
         else {
             return;

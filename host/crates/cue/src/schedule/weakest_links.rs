@@ -103,7 +103,8 @@ impl WaitGraph<'_> {
         let Vertex::Wait(Wait::Sealed(node)) = vertex else {
             return 3;
         };
-        let (graph, data) = (self.graph, self.graph.node(node));
+        let graph = self.graph;
+        let data = self.graph.node(node);
         if graph.ancestors(node).any(|at| graph.has(at, Flags::HOSTED)) {
             0
         } else if data.scalar.is_some() || !data.arcs.is_empty() {
@@ -163,7 +164,8 @@ impl WaitGraph<'_> {
 
 /// The edges of each strongly connected component that no edge leaves.
 fn closed_components<T>(edges: Edges<T>) -> Vec<Edges<T>> {
-    let (mut graph, mut indexes) = (DiGraph::<(), ()>::new(), Map::default());
+    let mut graph = DiGraph::<(), ()>::new();
+    let mut indexes = Map::default();
     for (from, to, _) in &edges {
         let [from, to] =
             [from, to].map(|at| *indexes.entry(*at).or_insert_with(|| graph.add_node(())));

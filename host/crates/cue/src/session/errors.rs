@@ -4,7 +4,7 @@ use pravo_diag::{Diagnostic, Span};
 
 use super::control::Session;
 use crate::Node;
-use crate::graph::{BottomId, ErrorCode, NO_NODE, Reason, spans};
+use crate::graph::{BottomData, BottomId, ErrorCode, NO_NODE, Reason, spans};
 use crate::report::{blame, collect};
 
 impl Session {
@@ -18,36 +18,25 @@ impl Session {
     /// and of branches that were filtered out before the last one failed.
     pub fn error_parts(&self, node: Node) -> Vec<(ErrorCode, Diagnostic)> {
         let bottom = self.eval.graph.node(self.eval.graph.deref(node)).bottom;
-        let Some(data) = self
-            .eval
-            .graph
-            .bottom_data(bottom)
-            .filter(|_| bottom != BottomId::NONE)
-        else {
+        if bottom == BottomId::NONE {
+            return Vec::new();
+        }
+        let Some(data) = self.eval.graph.bottom_data(bottom) else {
             return Vec::new();
         };
+        let describe = |part: BottomId| {
+            (
+                self.eval.graph.code_of(part),
+                self.eval.report().diagnostic(part),
+            )
+        };
         let mut out: Vec<(ErrorCode, Diagnostic)> = match &data.reason {
-            Reason::Disjunction(parts) => parts
-                .iter()
-                .map(|part| {
-                    (
-                        self.eval.graph.code_of(*part),
-                        self.eval.report().diagnostic(*part),
-                    )
-                })
-                .collect(),
+            Reason::Disjunction(parts) => parts.iter().copied().map(describe).collect(),
             _ => Vec::new(),
         };
-        out.extend(
-            collect::errors_around_cycle(&self.eval.graph, data)
-                .into_iter()
-                .map(|bottom| {
-                    (
-                        self.eval.graph.code_of(bottom),
-                        self.eval.report().diagnostic(bottom),
-                    )
-                }),
-        );
+        let around_cycle = collect::errors_around_cycle(&self.eval.graph, data);
+        out.extend(around_cycle.into_iter().map(describe));
+
         let mut at = data.node;
         while data.code.is_final() && at != NO_NODE && out.len() < 64 {
             out.extend(
@@ -64,23 +53,24 @@ impl Session {
 
     /// The node at which a node's error arose: itself, or one that it refers to.
     pub fn error_node(&self, node: Node) -> Option<Node> {
-        let data = self.eval.graph.node(self.eval.graph.deref(node));
-        self.eval
-            .graph
-            .bottom_data(data.bottom)
-            .filter(|_| data.bottom != BottomId::NONE)
-            .map(|data| data.node)
-            .filter(|node| *node != NO_NODE)
+        let origin = self.own_error_data(node)?.node;
+        (origin != NO_NODE).then_some(origin)
     }
 
     /// The path of the node at which a node's error arose.
     pub fn error_path(&self, node: Node) -> Option<String> {
-        let data = self.eval.graph.node(self.eval.graph.deref(node));
-        self.eval
-            .graph
-            .bottom_data(data.bottom)
-            .filter(|_| data.bottom != BottomId::NONE)
-            .map(|data| self.path(blame::error_node(&self.eval.graph, data)))
+        let data = self.own_error_data(node)?;
+        Some(self.path(blame::error_node(&self.eval.graph, data)))
+    }
+
+    /// The details of a node's own error, or `None` if the node has no error.
+    fn own_error_data(&self, node: Node) -> Option<&BottomData> {
+        let graph = &self.eval.graph;
+        let bottom = graph.node(graph.deref(node)).bottom;
+        if bottom == BottomId::NONE {
+            return None;
+        }
+        graph.bottom_data(bottom)
     }
 
     /// The spans of a node's own error.

@@ -91,7 +91,8 @@ impl Session {
     }
 
     fn declaring_tasks(&self, node: Node, label: Label) -> Vec<(Span, Wait)> {
-        let (graph, node) = (&self.eval.graph, self.current(node));
+        let graph = &self.eval.graph;
+        let node = self.current(node);
         let declaration = |task: &Task| {
             let Task::Comprehension { id, env, .. } = *task else {
                 return None;
@@ -122,7 +123,8 @@ impl Session {
             .wait_graph(Extent::Parts)
             .of_waits(self.open_questions().into_iter().map(Wait::Answer));
         waits.add_needs(|question| self.waits_in(needs(self, question)));
-        let (nodes, cycles) = (waits.nodes().collect(), waits.cycles());
+        let nodes = waits.nodes().collect();
+        let cycles = waits.cycles();
         self.eval.break_cycles(nodes, &cycles)
     }
 
@@ -143,20 +145,20 @@ impl Session {
                 .collect(),
             (_, None) => self.waits_in(vec![node]),
         });
-        let (nodes, cycles) = (waits.nodes().collect(), waits.cycles());
+        let nodes = waits.nodes().collect();
+        let cycles = waits.cycles();
         self.eval.break_cycles(nodes, &cycles)
     }
 
     /// The parked nodes at or below some others.
     fn waits_in(&self, mut nodes: Vec<Node>) -> Vec<Wait> {
-        let (graph, mut waits) = (&self.eval.graph, Vec::new());
+        let graph = &self.eval.graph;
+        let mut waits = Vec::new();
         while let Some(node) = nodes.pop() {
             let node = graph.deref(node);
-            waits.extend(
-                graph
-                    .has(node, Flags::PARKED)
-                    .then_some(Wait::Settled(node)),
-            );
+            if graph.has(node, Flags::PARKED) {
+                waits.push(Wait::Settled(node));
+            }
             nodes.extend(graph.node(node).arcs.iter().filter(|arc| {
                 !graph.node(**arc).label.is_definition()
                     && !attributes::is_only_declared(graph, **arc)

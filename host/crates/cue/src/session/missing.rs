@@ -24,7 +24,8 @@ impl Session {
 
     /// The tags that are not set, have no default, and are not tested against `_|_`.
     pub fn required_tags(&self) -> Vec<(Span, String)> {
-        let (graph, missing) = (&self.eval.graph, &self.eval.missing);
+        let graph = &self.eval.graph;
+        let missing = &self.eval.missing;
         let required = missing.tags.iter().filter(|(node, tag)| {
             missing.lacking.contains_key(&graph.deref(**node))
                 && !graph.has(**node, Flags::TEMPLATE | Flags::FORKED)

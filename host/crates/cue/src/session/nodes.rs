@@ -135,14 +135,8 @@ impl Session {
     /// The hidden fields of a node that are there, in order.
     pub fn hidden_fields(&self, node: Node) -> Vec<Node> {
         let is_hidden = |arc: &Node| self.eval.graph.node(*arc).label.kind() == LabelKind::Hidden;
-        if !self
-            .eval
-            .graph
-            .node(self.eval.graph.deref(node))
-            .arcs
-            .iter()
-            .any(is_hidden)
-        {
+        let data = self.eval.graph.node(self.eval.graph.deref(node));
+        if !data.arcs.iter().any(is_hidden) {
             return Vec::new();
         }
         let arcs = self

@@ -96,7 +96,8 @@ impl Session {
     }
 
     pub(super) fn awaited_by(&self, nodes: &[Node]) -> Vec<QuestionId> {
-        let (graph, questions) = (&self.eval.graph, &self.eval.questions);
+        let graph = &self.eval.graph;
+        let questions = &self.eval.questions;
         let direct = |node: &Node| {
             graph
                 .sole_question(*node)
@@ -105,8 +106,8 @@ impl Session {
         let mut all: Vec<QuestionId> = if let Some(all) = nodes.iter().map(direct).collect() {
             all
         } else {
-            self.eval
-                .awaited_questions(&Vec::from_iter(nodes.iter().copied().map(Wait::Settled)))
+            let waits: Vec<Wait> = nodes.iter().copied().map(Wait::Settled).collect();
+            self.eval.awaited_questions(&waits)
         };
         all.sort_unstable();
         all.dedup();

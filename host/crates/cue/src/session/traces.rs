@@ -43,7 +43,8 @@ impl Session {
     /// to it.
     #[doc(hidden)]
     pub fn has_secret_guard(&self, field: Node) -> bool {
-        let (graph, tracer) = (&self.eval.graph, &self.eval.tracer);
+        let graph = &self.eval.graph;
+        let tracer = &self.eval.tracer;
         let data = graph.node(graph.deref(field));
         let patterns = graph
             .state(data.parent)
@@ -63,23 +64,12 @@ impl Session {
         let mut stack = vec![node];
         while let Some(node) = stack.pop() {
             let node = self.eval.graph.deref(node);
-            total = self
-                .eval
-                .tracer
-                .traces
-                .union(total, self.eval.graph.node(node).trace);
-            stack.extend(
-                self.eval
-                    .graph
-                    .node(node)
-                    .arcs
-                    .iter()
-                    .copied()
-                    .filter(|arc| {
-                        let arc = self.eval.graph.node(*arc);
-                        arc.presence == Presence::Member && !arc.label.is_definition()
-                    }),
-            );
+            let data = self.eval.graph.node(node);
+            total = self.eval.tracer.traces.union(total, data.trace);
+            stack.extend(data.arcs.iter().copied().filter(|arc| {
+                let arc = self.eval.graph.node(*arc);
+                arc.presence == Presence::Member && !arc.label.is_definition()
+            }));
         }
         self.eval.tracer.traces.get(total)
     }
@@ -127,7 +117,8 @@ impl Session {
     #[doc(hidden)]
     pub fn passed_origins(&self, node: Node) -> Vec<Origin> {
         let graph = &self.eval.graph;
-        let (mut origins, mut holders) = (self.origins(node), vec![graph.deref(node)]);
+        let mut origins = self.origins(node);
+        let mut holders = vec![graph.deref(node)];
         let followed = graph
             .state(graph.deref(node))
             .map_or(&[][..], |state| &state.origins);
@@ -135,7 +126,9 @@ impl Session {
             origin.bare |= holders
                 .iter()
                 .any(|holder| references::is_passed(graph, *holder, *expr));
-            holders.extend(origin.bare.then_some(origin.target));
+            if origin.bare {
+                holders.push(origin.target);
+            }
         }
         origins
     }

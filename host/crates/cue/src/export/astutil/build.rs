@@ -52,7 +52,8 @@ pub(crate) fn structure(declarations: Vec<Declaration>) -> Expression {
 }
 
 pub(crate) fn braces(declarations: Vec<Declaration>) -> Struct {
-    let (open, close) = (Some(Place::default()), Some(Place::default()));
+    let open = Some(Place::default());
+    let close = Some(Place::default());
     Struct {
         span: nowhere(),
         open,
@@ -85,7 +86,9 @@ pub(crate) fn field(label: Label, constraint: Option<Constraint>, value: Express
 
 /// A label by which a field can be referred to.
 pub(crate) fn aliased(name: &str, label: Label) -> Label {
-    let (span, name, equals) = (nowhere(), identifier(name), Place::default());
+    let span = nowhere();
+    let name = identifier(name);
+    let equals = Place::default();
     Label::Alias(Box::new(LabelAlias {
         span,
         name,
@@ -108,7 +111,9 @@ pub(crate) fn postfix_alias(name: &str) -> PostfixAlias {
 }
 
 pub(crate) fn binding(name: &str, value: Expression, space: Space) -> Declaration {
-    let (span, name, equals) = (nowhere(), identifier(name), Place::default());
+    let span = nowhere();
+    let name = identifier(name);
+    let equals = Place::default();
     Declaration::Let(Box::new(Let {
         span,
         space,
@@ -121,11 +126,10 @@ pub(crate) fn binding(name: &str, value: Expression, space: Space) -> Declaratio
 
 /// Appends declarations, keeping a trailing `...` last.
 pub(crate) fn append(declarations: &mut Vec<Declaration>, more: Vec<Declaration>) {
-    let end = declarations.len()
-        - usize::from(matches!(
-            declarations.last(),
-            Some(Declaration::Ellipsis(_))
-        ));
+    let end = match declarations.last() {
+        Some(Declaration::Ellipsis(_)) => declarations.len() - 1,
+        _ => declarations.len(),
+    };
     declarations.splice(end..end, more);
 }
 
@@ -209,7 +213,8 @@ pub(crate) fn unary(operator: UnaryOperator, operand: Expression) -> Expression 
 }
 
 pub(crate) fn call(function: Expression, arguments: Vec<Expression>) -> Expression {
-    let (open, close) = (Place::default(), Place::default());
+    let open = Place::default();
+    let close = Place::default();
     Expression::Call(Box::new(Call {
         span: nowhere(),
         function,
@@ -221,7 +226,8 @@ pub(crate) fn call(function: Expression, arguments: Vec<Expression>) -> Expressi
 }
 
 pub(crate) fn list(elements: Vec<Expression>) -> List {
-    let (open, close) = (Place::default(), Place::default());
+    let open = Place::default();
+    let close = Place::default();
     List {
         span: nowhere(),
         open,
@@ -244,10 +250,11 @@ pub(crate) fn ellipsis(value: Option<Expression>) -> Ellipsis {
 /// The doc comments among the comments of a node.
 pub(crate) fn documentation<'c>(groups: impl IntoIterator<Item = &'c CommentGroup>) -> Comments {
     let mut out = Comments::default();
-    groups
-        .into_iter()
-        .filter(|group| group.doc)
-        .for_each(|group| out.add(group.clone()));
+    for group in groups {
+        if group.doc {
+            out.add(group.clone());
+        }
+    }
     out
 }
 

@@ -184,8 +184,8 @@ impl Names {
             match declaration {
                 Declaration::Field(field) => {
                     declare_label(&field.label, &mut scope);
-                    if let (Some(alias), false) =
-                        (&field.alias, matches!(field.label, Label::Pattern(_)))
+                    if let Some(alias) = &field.alias
+                        && !matches!(field.label, Label::Pattern(_))
                     {
                         let place = alias.field.span;
                         if let (Label::Identifier(label), None) = (&field.label, &alias.label) {
@@ -212,12 +212,10 @@ impl Names {
         });
         for declaration in declarations {
             // An embedding has the path of its struct.
-            let path = self.path.clone().filter(|_| {
-                matches!(
-                    declaration,
-                    Declaration::Field(_) | Declaration::Embedding(_)
-                )
-            });
+            let path = match declaration {
+                Declaration::Field(_) | Declaration::Embedding(_) => self.path.clone(),
+                _ => None,
+            };
             self.at(path, |names| names.declaration(declaration));
         }
         self.scopes.pop();
@@ -305,11 +303,9 @@ impl Names {
             match clause {
                 Clause::For(clause) => {
                     self.expression(&clause.source);
-                    clause
-                        .key
-                        .iter()
-                        .chain([&clause.value])
-                        .for_each(|name| drop(scope.insert(name.name.clone(), Resolution::Field)));
+                    for name in clause.key.iter().chain([&clause.value]) {
+                        scope.insert(name.name.clone(), Resolution::Field);
+                    }
                 }
                 Clause::If(clause) => self.expression(&clause.condition),
                 Clause::Let(clause) => {
@@ -340,7 +336,11 @@ impl Names {
             Expression::Binary(node) => node.operator == BinaryOperator::Unification,
             _ => false,
         };
-        let path = self.path.clone().filter(|_| is_value_itself);
+        let path = if is_value_itself {
+            self.path.clone()
+        } else {
+            None
+        };
         self.at(path, |names| names.parts(expression));
     }
 
@@ -381,9 +381,10 @@ impl Names {
                 }
                 self.expression(&node.operand);
             }
-            Expression::Index(node) => [&node.operand, &node.index]
-                .into_iter()
-                .for_each(|inner| self.expression(inner)),
+            Expression::Index(node) => {
+                self.expression(&node.operand);
+                self.expression(&node.index);
+            }
             Expression::Slice(node) => {
                 self.expression(&node.operand);
                 node.low
@@ -411,12 +412,11 @@ impl Names {
     /// nearer has the same label.
     fn label_from_here(&mut self, alias: Span, scope: usize) -> Option<String> {
         let label = self.labels.get(&alias)?;
-        if self
+        let nearest = self
             .scopes
             .iter()
-            .rposition(|scope| scope.names.contains_key(label))
-            == Some(scope)
-        {
+            .rposition(|scope| scope.names.contains_key(label));
+        if nearest == Some(scope) {
             return Some(label.clone());
         }
         self.labels.remove(&alias);
@@ -469,12 +469,14 @@ pub(crate) fn undeclared(file: File) -> Vec<String> {
 
 fn declare_label(label: &Label, scope: &mut HashMap<String, Resolution>) {
     match label {
-        Label::Identifier(name) => drop(scope.insert(name.name.clone(), Resolution::Field)),
-        Label::Literal(text) => drop(
+        Label::Identifier(name) => {
+            scope.insert(name.name.clone(), Resolution::Field);
+        }
+        Label::Literal(text) => {
             scope
                 .entry(literal::label(&text.text))
-                .or_insert(Resolution::Quoted),
-        ),
+                .or_insert(Resolution::Quoted);
+        }
         Label::Alias(alias) => {
             scope.insert(alias.name.name.clone(), Resolution::Field);
             declare_label(&alias.label, scope);

@@ -35,7 +35,8 @@ impl Numbering {
             identifier.name.clone_from(name);
             return;
         }
-        let (taken, used) = (&self.taken, &self.names.used);
+        let taken = &self.taken;
+        let used = &self.names.used;
         let name = self.suffixes.name(&identifier.name, |name| {
             !taken.contains(name) && !used.contains(name)
         });

@@ -27,7 +27,8 @@ pub(crate) fn first_name(expression: &Expression) -> Option<&Identifier> {
 /// labels.
 pub(super) fn members(expression: &Expression) -> Option<String> {
     let quoted = |text: &str| literal::plain_string(text).map(|text| literal::quote_label(&text));
-    let (mut expression, mut labels) = (expression, Vec::new());
+    let mut expression = expression;
+    let mut labels = Vec::new();
     loop {
         expression = match expression {
             Expression::Identifier(_) => {
@@ -61,14 +62,9 @@ pub(super) fn members(expression: &Expression) -> Option<String> {
 
 /// The path of the field that a standalone expression names.
 pub(crate) fn named_path(expression: &Expression) -> Option<Arc<str>> {
-    Some(
-        format!(
-            "{STEP}{}{}",
-            first_name(expression)?.name,
-            members(expression)?
-        )
-        .into(),
-    )
+    let first = &first_name(expression)?.name;
+    let rest = members(expression)?;
+    Some(format!("{STEP}{}{}", first, rest).into())
 }
 
 /// Whether a path leads to a definition, or into one.

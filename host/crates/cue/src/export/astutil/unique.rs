@@ -78,7 +78,8 @@ impl Suffixes {
         const INCREMENT: u128 = (6_364_136_223_846_793_005 << 64) | 1_442_695_040_888_963_407;
         const MIXER: u64 = 0xda94_2042_e4dd_58b5;
         self.state = self.state.wrapping_mul(MULTIPLIER).wrapping_add(INCREMENT);
-        let (mut high, low) = ((self.state >> 64) as u64, self.state as u64);
+        let mut high = (self.state >> 64) as u64;
+        let low = self.state as u64;
         high = (high ^ (high >> 32)).wrapping_mul(MIXER);
         (high ^ (high >> 48)).wrapping_mul(low | 1)
     }

@@ -46,10 +46,10 @@ impl Writer {
             .map(|part| format!("({})", format_expression(part, "", Format::default())))
             .collect();
         match (computed(&text.join(" & ")), literal) {
-            (Some((_, true)), Some(literal)) => {
+            (Some(constant), Some(literal)) if constant.is_scalar => {
                 Expression::Literal(Box::new(build::literal(literal.kind, &literal.text)))
             }
-            (Some((value, _)), _) => value,
+            (Some(constant), _) => constant.value,
             (None, _) => {
                 let written = parts.iter().map(|part| self.raw(part)).collect();
                 build::chain(BinaryOperator::Unification, written)
@@ -58,8 +58,15 @@ impl Writer {
     }
 }
 
-/// The value of a text, and whether it is a scalar.
-fn computed(text: &str) -> Option<(Expression, bool)> {
+/// The result of evaluating an expression without references.
+struct FoldedConstant {
+    value: Expression,
+    is_scalar: bool,
+}
+
+/// Evaluates the text of an expression in a small session of its own. Returns `None` if the text
+/// does not compile, exceeds the limits, or gives an incomplete error.
+fn computed(text: &str) -> Option<FoldedConstant> {
     let mut sources = SourceMap::new();
     let file = sources.add("value", format!("value: {text}\n"));
     let parsed = parse_file(&sources, file, &Options::default());
@@ -84,8 +91,17 @@ fn computed(text: &str) -> Option<(Expression, bool)> {
     let tree = tree_of(&mut session, root, &sources).ok()?;
     let value = &tree.field("value")?.value;
     if let Content::Bottom(problem) = &value.content {
-        return (!problem.code.is_incomplete()).then(|| (build::bottom(&problem.message), false));
+        if problem.code.is_incomplete() {
+            return None;
+        }
+        return Some(FoldedConstant {
+            value: build::bottom(&problem.message),
+            is_scalar: false,
+        });
     }
     let written = read_expression(&mut SourceMap::new(), "value", &cue::value(value)).ok()?;
-    Some((written, matches!(value.content, Content::Scalar(_))))
+    Some(FoldedConstant {
+        value: written,
+        is_scalar: matches!(value.content, Content::Scalar(_)),
+    })
 }

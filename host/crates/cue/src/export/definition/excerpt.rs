@@ -109,15 +109,12 @@ impl Excerpt {
             .enumerate()
             .filter(|(_, other)| *other.path == *path || is_below(path, &other.path));
         let (at, outermost) = around.min_by_key(|(_, other)| other.path.len())?;
-        Some((
-            at,
-            outermost.uses
-                + self
-                    .external
-                    .iter()
-                    .filter(|other| is_below(&other.path, &outermost.path))
-                    .count(),
-        ))
+        let parts = self
+            .external
+            .iter()
+            .filter(|other| is_below(&other.path, &outermost.path))
+            .count();
+        Some((at, outermost.uses + parts))
     }
 }
 

@@ -18,7 +18,7 @@ pub fn definition(files: &[File], tree: &Tree, bare: bool) -> String {
     };
     let body = stacker::maybe_grow(256 * 1024, 4 << 20, || writer.files(files, tree));
     let mut file = writer.file(files, tree, body, Vec::new());
-    if let (Some(package), false) = (package(files), bare) {
+    if !bare && let Some(package) = package(files) {
         let package = Package {
             space: Space::Unset,
             name: build::identifier(&package.name.name),
@@ -28,10 +28,9 @@ pub fn definition(files: &[File], tree: &Tree, bare: bool) -> String {
             .insert(0, Declaration::Package(Box::new(package)));
     }
     if !bare {
-        files
-            .iter()
-            .flat_map(|file| file.comments.groups())
-            .for_each(|group| file.comments.add(group.clone()));
+        for group in files.iter().flat_map(|file| file.comments.groups()) {
+            file.comments.add(group.clone());
+        }
     }
     text(&file)
 }

@@ -32,23 +32,25 @@ fn scalar(value: &Tree) -> Option<Expression> {
     let Content::Scalar(found) = &value.content else {
         return None;
     };
-    let written = read_expression(&mut SourceMap::new(), "value", &cue::literal(found)).ok();
-    written.filter(|_| value.fields.is_empty())
+    if !value.fields.is_empty() {
+        return None;
+    }
+    read_expression(&mut SourceMap::new(), "value", &cue::literal(found)).ok()
 }
 
 impl Writer {
     /// The replacement for an external reference, or `None` for other expressions.
     pub(super) fn external(&mut self, expression: &Expression) -> Option<Expression> {
         let current = self.excerpt.as_ref()?.open_fields.last()?;
-        if is_below(
-            self.names.path(paths::first_name(expression)?.span)?,
-            &current.path,
-        ) {
+        let start = self.names.path(paths::first_name(expression)?.span)?;
+        if is_below(start, &current.path) {
             return None;
         }
         let path = self.names.referred(expression)?;
         let written = self.reference(&path);
-        if let (None, Some(excerpt)) = (&written, &mut self.excerpt) {
+        if written.is_none()
+            && let Some(excerpt) = &mut self.excerpt
+        {
             excerpt.is_lost = true;
         }
         Some(written.unwrap_or_else(|| build::name("_")))
@@ -110,7 +112,8 @@ impl Writer {
         let External {
             path: outer, name, ..
         } = self.excerpt.as_ref()?.external.get(outermost)?;
-        let (outer, name) = (Arc::clone(outer), name.clone());
+        let outer = Arc::clone(outer);
+        let name = name.clone();
         let name = name.unwrap_or_else(|| {
             let label = outer
                 .rsplit(STEP)
@@ -171,9 +174,9 @@ impl Writer {
             ..Self::default()
         };
         let mut lets = Vec::new();
-        structs(files)
-            .iter()
-            .for_each(|file| writer.open_lets(file, &mut lets));
+        for file in &structs(files) {
+            writer.open_lets(file, &mut lets);
+        }
         let body = writer.field_value(path, Some(WHOLE))?;
         if let Some(excerpt) = &mut writer.excerpt {
             excerpt.definitions = 0;
@@ -192,7 +195,8 @@ impl Writer {
             .find(|other| other.name.is_some() && !other.is_written)
         {
             other.is_written = true;
-            let (path, name) = (Arc::clone(&other.path), other.name.clone()?);
+            let path = Arc::clone(&other.path);
+            let name = other.name.clone()?;
             let is_definition = is_definition(&path, self.excerpt.as_ref()?.value(&path)?);
             let mut value = self.field_value(&path, is_definition.then_some(HOISTED))?;
             if is_definition {
@@ -220,12 +224,11 @@ impl Writer {
 /// determine it.
 pub fn definition_at(files: &[File], tree: Tree, expression: &Expression) -> Option<String> {
     let path = paths::named_path(expression)?;
-    let (open_fields, external) = (Vec::new(), Vec::new());
     let excerpt = Excerpt {
         files: files.to_vec(),
         tree,
-        open_fields,
-        external,
+        open_fields: Vec::new(),
+        external: Vec::new(),
         is_counting: true,
         operators: 0,
         definitions: 0,

@@ -64,7 +64,9 @@ impl Links {
             .entry(path)
             .or_insert_with(|| Link::Waiting(Vec::new()))
         {
-            Link::Written(field) => self.meant.extend([(reference, *field)]),
+            Link::Written(field) => {
+                self.meant.insert(reference, *field);
+            }
             Link::Waiting(references) => references.push(reference),
             Link::Past => {}
         }
@@ -75,13 +77,17 @@ impl Links {
     pub fn write(&mut self, path: Arc<str>) -> Span {
         let field = self.next();
         match self.fields.remove(&path) {
-            None => drop(self.fields.insert(path, Link::Written(field))),
+            None => {
+                self.fields.insert(path, Link::Written(field));
+            }
             Some(Link::Waiting(references)) => {
                 self.meant
                     .extend(references.into_iter().map(|reference| (reference, field)));
                 self.fields.insert(path, Link::Past);
             }
-            Some(link) => drop(self.fields.insert(path, link)),
+            Some(link) => {
+                self.fields.insert(path, link);
+            }
         }
         place(field)
     }
@@ -173,7 +179,7 @@ impl Visitor for Renaming<'_> {
             return;
         }
         let is_hidden = found.any(|further| *further == field);
-        if let (true, Some(alias)) = (is_hidden, self.aliases.get(&field)) {
+        if is_hidden && let Some(alias) = self.aliases.get(&field) {
             identifier.name.clone_from(alias);
             return;
         }

@@ -132,13 +132,14 @@ impl Writer {
             }
             _ if self.is_self_contained(expression) => {
                 let is_top = matches!(expression, Expression::Identifier(name) if name.name == "_");
-                let more = !embedded && tree.is_some_and(|tree| !matches!(&tree.content, Content::Kinds(kinds) if kinds.contains(Kinds::TOP)));
-                if !(is_top && more) {
+                let is_narrower_than_top = |tree: &Tree| !matches!(&tree.content, Content::Kinds(kinds) if kinds.contains(Kinds::TOP));
+                let is_redundant = is_top && !embedded && tree.is_some_and(is_narrower_than_top);
+                if !is_redundant {
                     parts.values.push(expression);
                 }
             }
             _ => {
-                let closes = matches!(expression, Expression::Call(call) if matches!(&call.function, Expression::Identifier(name) if name.name == "close" && self.names.meaning(name).is_none()));
+                let closes = self.is_call_of_close(expression);
                 parts.closes |= closes && !embedded;
                 let written = self.raw(expression);
                 if embedded {
@@ -148,6 +149,17 @@ impl Writer {
                 }
             }
         }
+    }
+
+    /// Whether an expression calls the predeclared `close`, and not a field of that name.
+    fn is_call_of_close(&self, expression: &Expression) -> bool {
+        let Expression::Call(call) = expression else {
+            return false;
+        };
+        let Expression::Identifier(name) = &call.function else {
+            return false;
+        };
+        name.name == "close" && self.names.meaning(name).is_none()
     }
 
     fn add_struct<'e>(&mut self, parts: &mut Conjuncts<'e>, node: &'e Struct, tree: Option<&Tree>) {
@@ -315,37 +327,23 @@ impl Writer {
             .iter()
             .map(|field| &field.value)
             .collect();
-        let definitions = usize::from(merged.key.starts_with('#') || merged.key.starts_with("_#"));
-        self.excerpt
-            .iter_mut()
-            .for_each(|part| part.definitions += definitions);
+        let is_definition = merged.key.starts_with('#') || merged.key.starts_with("_#");
+        if is_definition && let Some(excerpt) = &mut self.excerpt {
+            excerpt.definitions += 1;
+        }
         let value = self.merged(&values, arc);
-        self.excerpt
-            .iter_mut()
-            .for_each(|part| part.definitions -= definitions);
+        if is_definition && let Some(excerpt) = &mut self.excerpt {
+            excerpt.definitions -= 1;
+        }
         let label = build::label(&merged.key, false);
         let mut field = build::field(label, constraint, value);
-        let path = merged
-            .declarations
-            .first()
-            .and_then(|field| self.names.path(field.span))
-            .filter(|_| found.is_some());
-        if let Some(path) = path {
+        if found.is_some()
+            && let Some(first) = merged.declarations.first()
+            && let Some(path) = self.names.path(first.span)
+        {
             field.span = self.links.write(path.clone());
         }
-        for declaration in &merged.declarations {
-            for attribute in &declaration.attributes {
-                if !field
-                    .attributes
-                    .iter()
-                    .any(|other| other.text == attribute.text)
-                {
-                    let mut attribute = Attribute::clone(attribute);
-                    attribute.space = Space::Blank;
-                    field.attributes.push(attribute);
-                }
-            }
-        }
+        field.attributes = distinct_attributes(&merged.declarations);
         if !self.is_shown {
             field.comments = documentation(&merged.declarations);
         }
@@ -386,10 +384,9 @@ impl Writer {
                     None
                 };
                 let mut name = build::identifier(label.unwrap_or(&identifier.name));
-                if let Some(path) = self
-                    .names
-                    .path(identifier.span)
-                    .filter(|_| !self.is_shown && !self.is_apart)
+                if !self.is_shown
+                    && !self.is_apart
+                    && let Some(path) = self.names.path(identifier.span)
                 {
                     name.span = self.links.refer(self.names.shared(path));
                 }
@@ -422,6 +419,19 @@ fn stronger(a: Option<Constraint>, b: Option<Constraint>) -> Option<Constraint> 
     }
 }
 
+/// The attributes of all declarations of a field, without repetitions.
+fn distinct_attributes(declarations: &[&Field]) -> Vec<Attribute> {
+    let mut distinct: Vec<Attribute> = Vec::new();
+    for attribute in declarations.iter().flat_map(|field| &field.attributes) {
+        if !distinct.iter().any(|other| other.text == attribute.text) {
+            let mut attribute = Attribute::clone(attribute);
+            attribute.space = Space::Blank;
+            distinct.push(attribute);
+        }
+    }
+    distinct
+}
+
 /// The documentation of all declarations, each once; that of a chain of labels belongs to its last
 /// field.
 fn documentation(declarations: &[&Field]) -> Comments {
@@ -445,6 +455,11 @@ fn documentation(declarations: &[&Field]) -> Comments {
 
 /// Whether the value is another field without braces, `a: b: 1`, that can be merged.
 fn is_chain(field: &Field) -> bool {
-    let is_plain = |inner: &Struct| matches!(inner.declarations.as_slice(), [Declaration::Field(field)] if key(&field.label).is_some());
-    matches!(&field.value, Expression::Struct(inner) if inner.open.is_none() && is_plain(inner))
+    let Expression::Struct(inner) = &field.value else {
+        return false;
+    };
+    let [Declaration::Field(only)] = inner.declarations.as_slice() else {
+        return false;
+    };
+    inner.open.is_none() && key(&only.label).is_some()
 }

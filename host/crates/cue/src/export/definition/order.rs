@@ -12,7 +12,8 @@ pub(super) fn sorted(structs: &[Vec<String>]) -> Vec<String> {
         }
     }
     let mut fronts: Vec<&[String]> = structs.iter().map(Vec::as_slice).collect();
-    let (mut out, mut sorted) = (Vec::new(), HashSet::new());
+    let mut out = Vec::new();
+    let mut sorted = HashSet::new();
     // Those in front of it are used up.
     let mut begin = 0;
     while let Some(at) = next(&fronts, &mut begin, &mut waiting) {
@@ -23,11 +24,9 @@ pub(super) fn sorted(structs: &[Vec<String>]) -> Vec<String> {
             *front = rest;
         }
         // The last label of a struct waits until nothing else can come.
-        if let (Some(count), true) = (
-            rest.first()
-                .and_then(|label| waiting.get_mut(label.as_str())),
-            rest.len() > 1,
-        ) {
+        if let [following, _, ..] = rest
+            && let Some(count) = waiting.get_mut(following.as_str())
+        {
             *count = count.saturating_sub(1);
         }
         if sorted.insert(first) {

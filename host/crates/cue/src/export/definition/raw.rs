@@ -13,14 +13,14 @@ impl Writer {
             if let Some(written) = self.external(expression) {
                 return written;
             }
-            let operators = usize::from(is_operator(expression));
-            self.excerpt
-                .iter_mut()
-                .for_each(|part| part.operators += operators);
+            let has_operands = is_operator(expression);
+            if has_operands && let Some(excerpt) = &mut self.excerpt {
+                excerpt.operators += 1;
+            }
             let written = self.raw_inside(expression);
-            self.excerpt
-                .iter_mut()
-                .for_each(|part| part.operators -= operators);
+            if has_operands && let Some(excerpt) = &mut self.excerpt {
+                excerpt.operators -= 1;
+            }
             written
         })
     }
@@ -55,8 +55,10 @@ impl Writer {
                 build::selector(self.raw(&node.operand), &label)
             }
             Expression::Index(node) => {
-                let (operand, index) = (self.raw(&node.operand), self.raw(&node.index));
-                let (open, close) = (Place::default(), Place::default());
+                let operand = self.raw(&node.operand);
+                let index = self.raw(&node.index);
+                let open = Place::default();
+                let close = Place::default();
                 Expression::Index(Box::new(Index {
                     span: build::nowhere(),
                     operand,
@@ -70,7 +72,8 @@ impl Writer {
                 let operand = self.raw(&node.operand);
                 let low = node.low.as_ref().map(|low| self.raw(low));
                 let high = node.high.as_ref().map(|high| self.raw(high));
-                let (open, close) = (Place::default(), Place::default());
+                let open = Place::default();
+                let close = Place::default();
                 Expression::Slice(Box::new(Slice {
                     span: build::nowhere(),
                     operand,
@@ -94,7 +97,9 @@ impl Writer {
             Expression::Binary(node) => self.binary(node),
             Expression::Postfix(node) => {
                 let operand = self.raw(&node.operand);
-                let (span, place, operator) = (build::nowhere(), Place::default(), node.operator);
+                let span = build::nowhere();
+                let place = Place::default();
+                let operator = node.operator;
                 Expression::Postfix(Box::new(Postfix {
                     span,
                     operand,

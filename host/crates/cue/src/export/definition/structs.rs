@@ -150,11 +150,9 @@ impl Writer {
             Expression::Alias(node) => {
                 self.aliases.insert(node.name.span, node.name.name.clone());
                 let inner = self.raw(&node.value);
-                let (span, name, equals) = (
-                    build::nowhere(),
-                    build::identifier(&node.name.name),
-                    Place::default(),
-                );
+                let span = build::nowhere();
+                let name = build::identifier(&node.name.name);
+                let equals = Place::default();
                 Expression::Alias(Box::new(Alias {
                     span,
                     name,
@@ -172,11 +170,10 @@ impl Writer {
         } else {
             &field.value
         };
-        let path = self
-            .names
-            .path(field.span)
-            .filter(|_| tree.is_some() && matches!(bare, Expression::Struct(_)));
-        if let Some(path) = path {
+        if tree.is_some()
+            && matches!(bare, Expression::Struct(_))
+            && let Some(path) = self.names.path(field.span)
+        {
             out.span = self.links.write(path.clone());
         }
         if let Some(alias) = field
@@ -216,7 +213,8 @@ impl Writer {
                     Label::Literal(*text)
                 }
                 inner => {
-                    let (open, close) = (Place::default(), Place::default());
+                    let open = Place::default();
+                    let close = Place::default();
                     Label::Parenthesised(Box::new(Parenthesised {
                         span: build::nowhere(),
                         open,
@@ -261,7 +259,9 @@ impl Writer {
         let value = self.raw(&node.value);
         let name = self.unused(&node.name.name);
         self.aliases.insert(node.name.span, name.clone());
-        let (span, name, equals) = (build::nowhere(), build::identifier(&name), Place::default());
+        let span = build::nowhere();
+        let name = build::identifier(&name);
+        let equals = Place::default();
         Expression::Alias(Box::new(Alias {
             span,
             name,

@@ -63,7 +63,8 @@ impl Writer {
 
     /// A name that nothing else has.
     pub(super) fn unused(&mut self, base: &str) -> String {
-        let (used, lets) = (&self.names.used, &self.let_names);
+        let used = &self.names.used;
+        let lets = &self.let_names;
         let name = self.suffixes.name(base, |name| {
             !used.contains(name) && !lets.contains_key(name)
         });
@@ -134,7 +135,8 @@ impl Writer {
         if binding.value.is_some() {
             return Some(binding.name.clone());
         }
-        let (source, mut name) = (binding.source.clone(), binding.name.clone());
+        let source = binding.source.clone();
+        let mut name = binding.name.clone();
         let taken = self
             .let_names
             .get(&name)

@@ -95,12 +95,11 @@ impl Schemas<'_> {
         let mut left = Vec::new();
         for (disjunct, is_default) in &disjuncts {
             let mut is_covered = false;
-            for (other, _) in disjuncts
-                .iter()
-                .filter(|(_, other_is_default)| *is_default && !other_is_default)
-            {
-                is_covered = is_covered
-                    || subsumption::subsumes(self.session.evaluator(), *other, *disjunct)?;
+            if *is_default {
+                for (other, _) in disjuncts.iter().filter(|(_, is_default)| !is_default) {
+                    is_covered = is_covered
+                        || subsumption::subsumes(self.session.evaluator(), *other, *disjunct)?;
+                }
             }
             if !is_covered {
                 left.push(*disjunct);
@@ -116,7 +115,8 @@ impl Schemas<'_> {
             .filter(|(_, is_default)| !is_default)
             .cloned()
             .collect();
-        let (mut choices, mut front) = (choices, 0);
+        let mut choices = choices;
+        let mut front = 0;
         for at in 0..choices.len() {
             if choices.get(at).is_some_and(|(_, is_default)| *is_default) {
                 choices.swap(front, at);
@@ -126,9 +126,11 @@ impl Schemas<'_> {
         let mut parts = Vec::new();
         for (choice, is_default) in choices {
             let mut is_covered = false;
-            for (other, _) in others.iter().filter(|_| is_default) {
-                is_covered = is_covered
-                    || subsumption::subsumes_choice(self.session.evaluator(), other, &choice)?;
+            if is_default {
+                for (other, _) in &others {
+                    is_covered = is_covered
+                        || subsumption::subsumes_choice(self.session.evaluator(), other, &choice)?;
+                }
             }
             if !is_covered {
                 parts.push(Subschema::from(choice));
@@ -142,7 +144,9 @@ impl Schemas<'_> {
         if let [only] = parts.as_slice() {
             return self.evaluated(draft, only);
         }
-        let (mut values, mut others, mut is_nullable) = (Vec::new(), Vec::new(), false);
+        let mut values = Vec::new();
+        let mut others = Vec::new();
+        let mut is_nullable = false;
         for part in parts {
             match self.scalar(&part) {
                 Some(Value::Null) => is_nullable = true,

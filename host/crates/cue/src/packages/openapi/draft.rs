@@ -174,13 +174,16 @@ impl Draft {
         if self.is_deprecated {
             members.push(member("deprecated", Value::Bool(true)));
         }
-        let (kind, format) = match &self.parent {
-            Some(parent) => (
-                self.kind.filter(|_| !expands && self.kind != parent.kind),
-                self.format.filter(|_| self.format != parent.format),
-            ),
-            None => (self.kind, self.format),
-        };
+        let mut kind = self.kind;
+        let mut format = self.format;
+        if let Some(parent) = &self.parent {
+            if expands || kind == parent.kind {
+                kind = None;
+            }
+            if format == parent.format {
+                format = None;
+            }
+        }
         members.extend(kind.map(|kind| member("type", text(kind))));
         members.extend(format.map(|format| member("format", text(format))));
         let place = |name: &str| {

@@ -46,10 +46,8 @@ pub(super) fn format(session: &Session, node: Node, is_call: bool) -> Option<&'s
             _ => None,
         };
     }
-    let (names, arguments) = (
-        details::validator_names(session.graph(), node),
-        details::validator_arguments(session.graph(), node),
-    );
+    let names = details::validator_names(session.graph(), node);
+    let arguments = details::validator_arguments(session.graph(), node);
     match (names.as_slice(), arguments.as_slice()) {
         ([Some(name)], _) if name == "time.Time" => Some("date-time"),
         ([Some(name)], [arguments]) if name == "time.Format" && is_call => {

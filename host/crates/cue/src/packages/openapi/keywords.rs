@@ -125,7 +125,8 @@ impl Schemas<'_> {
     fn object(&mut self, draft: &mut Draft, node: Node) -> Generated<()> {
         draft.set_kind("object", None);
         let shared = draft.shared().cloned();
-        let (mut required, mut properties) = (Vec::new(), Members::new());
+        let mut required = Vec::new();
+        let mut properties = Members::new();
         for field in fields::all_fields(self.session.evaluator(), node)? {
             let name = self.session.label_name(field.label);
             match field.class {

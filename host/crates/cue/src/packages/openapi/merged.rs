@@ -139,7 +139,8 @@ impl Schemas<'_> {
         };
         let mut properties = Members::new();
         for (name, values) in &merged.fields {
-            properties.push((Arc::clone(name), Value::Struct(self.together(values)?)));
+            let schema = self.together(values)?;
+            properties.push((Arc::clone(name), Value::Struct(schema)));
         }
         draft.add_properties(properties);
         Ok(draft.finish(true))

@@ -73,19 +73,18 @@ pub(super) struct Schemas<'s> {
 impl<'s> Schemas<'s> {
     pub fn new(session: &'s mut Session, config: Config, schema: Node, is_top: bool) -> Self {
         let top = if is_top { schema } else { session.root() };
-        let (path, written, open, referred, parent, depth, taken) = Default::default();
         Self {
             session,
             config,
             schema,
             top,
-            path,
-            written,
-            open,
-            referred,
-            parent,
-            depth,
-            taken,
+            path: Vec::new(),
+            written: BTreeMap::new(),
+            open: BTreeMap::new(),
+            referred: Set::default(),
+            parent: Vec::new(),
+            depth: 0,
+            taken: 0,
         }
     }
 
@@ -142,13 +141,8 @@ impl<'s> Schemas<'s> {
         });
         self.path.pop();
         let schema = schema?;
-        self.take(
-            size_of_val(schema.as_slice())
-                + schema
-                    .iter()
-                    .map(|(_, value)| own_size(value))
-                    .sum::<usize>(),
-        )?;
+        let values: usize = schema.iter().map(|(_, value)| own_size(value)).sum();
+        self.take(size_of_val(schema.as_slice()) + values)?;
         Ok(schema)
     }
 
@@ -195,7 +189,9 @@ impl<'s> Schemas<'s> {
         let is_reference = self.value(&mut draft, value)?;
         if is_reference {
             draft.kind = None;
-        } else if let (Subschema::Generated(node), false) = (value, self.config.expands) {
+        } else if !self.config.expands
+            && let Subschema::Generated(node) = value
+        {
             self.describe(&mut draft, *node);
         }
         Ok(draft.finish(self.config.expands))
@@ -246,7 +242,8 @@ impl<'s> Schemas<'s> {
             return Ok(false);
         };
         self.check(node)?;
-        let (mut names, mut rest): (Vec<String>, Vec<Node>) = (Vec::new(), Vec::new());
+        let mut names: Vec<String> = Vec::new();
+        let mut rest: Vec<Node> = Vec::new();
         if draft.format.is_some() {
             rest.push(node);
         } else {
@@ -275,8 +272,9 @@ impl<'s> Schemas<'s> {
             };
             self.check(whole)?;
             if self.kinds(whole)?.intersects(Kinds::STRUCT) {
-                rest.into_iter()
-                    .try_for_each(|part| self.conjunct(draft, part))?;
+                for part in rest {
+                    self.conjunct(draft, part)?;
+                }
             } else {
                 self.evaluated(draft, &Subschema::Evaluated(whole))?;
             }
