@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::hints::SimilarFields;
 use super::obstacles::Obstacle;
 use super::outline::InactiveCode;
-use super::reasons::Lead;
+use super::reasons::ReasonPrefix;
 use super::values::Interest;
 use super::wording::{Secrecy, secrecy_of};
 use super::{AbsenceSearch, FindingKind};
@@ -109,7 +109,7 @@ impl AbsenceSearch<'_> {
             match element {
                 Element::Comprehension(id) => {
                     let iterations = self.inactive_iterations(ComprehensionId(*id), env, ROOT)?;
-                    if self.may_compare(iterations.len()) {
+                    if self.spend_comparisons(iterations.len()) {
                         inactive.extend(iterations.iter().cloned());
                     }
                 }
@@ -162,7 +162,7 @@ impl AbsenceSearch<'_> {
         }
 
         for code in conditions.iter().take(MOST_MEMBERS) {
-            self.explain_obstacle(code, &Lead::new("a member is left out, because "))?;
+            self.explain_obstacle(code, &ReasonPrefix::new("a member is left out, because "))?;
         }
         for obstacle in sources.into_iter().take(MOST_MEMBERS) {
             self.explain_expression(obstacle.source, obstacle.env, interest)?;
@@ -198,7 +198,7 @@ impl AbsenceSearch<'_> {
             let places = self.places_of_field(member);
             let value = self.shown_scalar(label, secrecy);
             let text = format!("{name} is {value}{}", self.in_parentheses(&places));
-            self.add(FindingKind::Value, text, &places);
+            self.add_finding(FindingKind::Value, text, &places);
         }
     }
 
@@ -266,12 +266,12 @@ impl AbsenceSearch<'_> {
         }
 
         let text = format!("{name} does not exist");
-        self.add(FindingKind::Undeclared, text, &[self.span(expr)]);
+        self.add_finding(FindingKind::Undeclared, text, &[self.span(expr)]);
         let name_of_whole = match base {
             Some(base) => self.name_of_expression(base),
             None => self.name_of_node(value),
         };
-        self.below(|search| match label {
+        self.with_substeps(|search| match label {
             Some(label) => search.explain_missing_field(
                 whole,
                 &name_of_whole,

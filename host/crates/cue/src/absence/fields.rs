@@ -4,9 +4,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use super::hints::SimilarFields;
-use super::names::{self, Piece};
+use super::names::{self, LabelPiece};
 use super::obstacles::Obstacle;
-use super::outline::{InactiveCode, Outline, constraining};
+use super::outline::{InactiveCode, InactiveOutline, code_constraining};
 use super::values::Interest;
 use super::{AbsenceSearch, FindingKind};
 use crate::graph::{ROOT, Run, Scalar, StructInfo, paths};
@@ -26,7 +26,7 @@ const MODULE: &str = "module";
 
 /// Whether some inactive code would put the resource at its path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Fit {
+enum ResourceFit {
     Certain,
     Possible,
     Impossible,
@@ -34,7 +34,7 @@ enum Fit {
 
 /// The resource that is looked for, relative to some field.
 #[derive(Clone, Copy)]
-struct Wanted<'w> {
+struct WantedResource<'w> {
     path: &'w [Label],
     type_name: &'w str,
 }
@@ -48,13 +48,13 @@ pub(super) struct MissingLevel {
     /// The code that would apply to the field once it is declared.
     constraints: Vec<InactiveCode>,
     /// What all of that code would declare in the field.
-    outline: Outline,
+    outline: InactiveOutline,
 }
 
 /// The candidates with the fewest assumptions so far, and among those with the best fit.
 #[derive(Default)]
 struct BestFit {
-    rank: Option<(u32, Fit)>,
+    rank: Option<(u32, ResourceFit)>,
     candidates: Vec<InactiveCode>,
 }
 
@@ -71,7 +71,7 @@ impl AbsenceSearch<'_> {
         while let [label, rest @ ..] = path {
             let parent = self.value_node(field)?;
             let Some(child) = self.eval.graph.field(parent, *label) else {
-                let wanted = Wanted {
+                let wanted = WantedResource {
                     path: rest,
                     type_name,
                 };
@@ -85,7 +85,12 @@ impl AbsenceSearch<'_> {
     }
 
     /// Explains a resource whose path ends at `field`, because that has no member `label`.
-    fn explain_missing_step(&mut self, field: Node, label: Label, wanted: Wanted<'_>) -> Run<()> {
+    fn explain_missing_step(
+        &mut self,
+        field: Node,
+        label: Label,
+        wanted: WantedResource<'_>,
+    ) -> Run<()> {
         let node = self.value_node(field)?;
         let missing = [&[label], wanted.path].concat();
         let levels = self.missing_levels(node, &missing)?;
@@ -93,12 +98,12 @@ impl AbsenceSearch<'_> {
         // The deepest level has the fewest candidates, since they have to declare the most.
         let mut best = BestFit::default();
         for (depth, level) in levels.iter().enumerate().rev() {
-            let below = Wanted {
+            let below = WantedResource {
                 path: wanted.path.get(depth..).unwrap_or_default(),
                 ..wanted
             };
             self.find_best_fit(&mut best, &level.candidates, &level.constraints, below)?;
-            if best.rank == Some((0, Fit::Certain)) {
+            if best.rank == Some((0, ResourceFit::Certain)) {
                 break;
             }
         }
@@ -119,7 +124,7 @@ impl AbsenceSearch<'_> {
             if is_computed && self.has_written_name(node) {
                 let missing = self.name_of_member(node, label);
                 let text = format!("no other code declares {missing}");
-                self.add(FindingKind::Undeclared, text, &[]);
+                self.add_finding(FindingKind::Undeclared, text, &[]);
             }
             return Ok(());
         }
@@ -137,12 +142,12 @@ impl AbsenceSearch<'_> {
         }
 
         self.explain_undeclared(field, label, wanted.path.is_empty())?;
-        self.below(|search| search.point_to_similar(node, label, SimilarFields::NewOrStray))
+        self.with_substeps(|search| search.point_to_similar(node, label, SimilarFields::NewOrStray))
     }
 
     /// Whether a struct has a regular field whose name is written out, and not computed.
     fn has_written_name(&mut self, node: Node) -> bool {
-        if !self.may_compare(self.eval.graph.node(node).structs.len()) {
+        if !self.spend_comparisons(self.eval.graph.node(node).structs.len()) {
             return false;
         }
         self.written_literals(node)
@@ -184,25 +189,25 @@ impl AbsenceSearch<'_> {
 
     fn missing_level(
         &mut self,
-        above: &Outline,
+        above: &InactiveOutline,
         label: Label,
         mut constraints: Vec<InactiveCode>,
     ) -> Run<Rc<MissingLevel>> {
         let (declaring, supplied): (Vec<_>, Vec<_>) = self
-            .declaring(above, label)?
+            .code_declaring(above, label)?
             .into_iter()
             .partition(|code| code.obstacle.is_some());
         constraints.extend(supplied);
-        constraints.extend(constraining(above, label));
+        constraints.extend(code_constraining(above, label));
         constraints.truncate(MOST_CANDIDATES);
 
         let is_declared = !declaring.is_empty();
         let outline = if is_declared {
             self.outline_of(&[declaring.as_slice(), &constraints].concat())?
         } else {
-            Outline::default()
+            InactiveOutline::default()
         };
-        let mut candidates = self.plausible(declaring);
+        let mut candidates = self.plausible_reasons(declaring);
         candidates.truncate(MOST_CANDIDATES);
         Ok(Rc::new(MissingLevel {
             is_declared,
@@ -222,19 +227,19 @@ impl AbsenceSearch<'_> {
             Interest::Members
         } else if is_resource {
             let text = "nothing declares it any more".to_owned();
-            self.add(FindingKind::Undeclared, text, &[]);
+            self.add_finding(FindingKind::Undeclared, text, &[]);
             Interest::Place
         } else {
             let missing = self.name_of_member(node, label);
             let text = format!("nothing declares {missing} any more");
-            self.add(FindingKind::Undeclared, text, &[]);
+            self.add_finding(FindingKind::Undeclared, text, &[]);
             Interest::Place
         };
 
         if field == ROOT {
             return Ok(());
         }
-        self.below(|search| {
+        self.with_substeps(|search| {
             search.describe_field(field, &name, &interest)?;
             search.name_definitions(node);
             search.explain_exclusion(node, &[], "extended");
@@ -251,7 +256,7 @@ impl AbsenceSearch<'_> {
             if !places.is_empty() && self.draft.described.insert(definition) {
                 let name = self.name_of_node(definition);
                 let text = format!("it comes from {name}{}", self.in_parentheses(&places));
-                self.add(FindingKind::Value, text, &places);
+                self.add_finding(FindingKind::Value, text, &places);
             }
         }
     }
@@ -268,18 +273,18 @@ impl AbsenceSearch<'_> {
         if let Some(owner) = owner.filter(|owner| self.eval.graph.deref(*owner) != node) {
             let original = self.name_of_node(owner);
             let text = format!("it is now only another name for {original}{at}");
-            self.add(FindingKind::Undeclared, text, &places);
+            self.add_finding(FindingKind::Undeclared, text, &places);
             return Ok(());
         }
 
         if !is_hosted {
             let outline = self.outline_of_node(node)?;
-            let wanted = Wanted {
+            let wanted = WantedResource {
                 path: &[],
                 type_name,
             };
             let fitting = self.code_with_resource(&outline, wanted);
-            let mut reasons = self.plausible(fitting);
+            let mut reasons = self.plausible_reasons(fitting);
             keep_most_likely(&mut reasons);
             if !reasons.is_empty() {
                 return self.explain_obstacles(&reasons, None);
@@ -287,8 +292,8 @@ impl AbsenceSearch<'_> {
         }
 
         let text = format!("the field is no longer a resource of the type {type_name}{at}");
-        self.add(FindingKind::Undeclared, text, &places);
-        self.below(|search| {
+        self.add_finding(FindingKind::Undeclared, text, &places);
+        self.with_substeps(|search| {
             search.explain_exclusion(node, &[], "extended");
             search.point_to_similar_ancestors(node)
         })
@@ -304,8 +309,8 @@ impl AbsenceSearch<'_> {
     ) -> Run<()> {
         let node = self.value_node(field)?;
         let outline = self.outline_of_node(node)?;
-        let declaring = self.declaring(&outline, label)?;
-        let mut reasons = self.plausible(declaring);
+        let declaring = self.code_declaring(&outline, label)?;
+        let mut reasons = self.plausible_reasons(declaring);
         keep_most_likely(&mut reasons);
 
         self.explain_obstacles(&reasons, Some("declared"))?;
@@ -318,7 +323,7 @@ impl AbsenceSearch<'_> {
             };
             if field != ROOT {
                 self.describe_field(field, name, &interest)?;
-                self.below(|search| {
+                self.with_substeps(|search| {
                     search.name_definitions(node);
                     Ok(())
                 })?;
@@ -329,7 +334,7 @@ impl AbsenceSearch<'_> {
     }
 
     /// Drops the code whose obstacle cannot be a reason, and puts the most likely first.
-    pub(super) fn plausible(&self, mut found: Vec<InactiveCode>) -> Vec<InactiveCode> {
+    pub(super) fn plausible_reasons(&self, mut found: Vec<InactiveCode>) -> Vec<InactiveCode> {
         found.retain(|code| match self.obstacle_of(code) {
             _ if code.is_also_active => false,
             // A further iteration could only add a name that depends on the loop's variables.
@@ -351,7 +356,7 @@ impl AbsenceSearch<'_> {
         best: &mut BestFit,
         candidates: &[InactiveCode],
         constraints: &[InactiveCode],
-        wanted: Wanted<'_>,
+        wanted: WantedResource<'_>,
     ) -> Run<()> {
         for candidate in candidates.iter().take(MOST_CANDIDATES) {
             if best
@@ -363,7 +368,7 @@ impl AbsenceSearch<'_> {
             let code = [std::slice::from_ref(candidate), constraints].concat();
             let fit = self.fit_of(code, wanted)?;
             let rank = (candidate.assumptions, fit);
-            if fit == Fit::Impossible || best.rank.is_some_and(|best| best < rank) {
+            if fit == ResourceFit::Impossible || best.rank.is_some_and(|best| best < rank) {
                 continue;
             }
             if best.rank != Some(rank) {
@@ -375,31 +380,39 @@ impl AbsenceSearch<'_> {
         Ok(())
     }
 
-    fn fit_of(&mut self, mut code: Vec<InactiveCode>, mut wanted: Wanted<'_>) -> Run<Fit> {
-        let mut fit = Fit::Impossible;
+    fn fit_of(
+        &mut self,
+        mut code: Vec<InactiveCode>,
+        mut wanted: WantedResource<'_>,
+    ) -> Run<ResourceFit> {
+        let mut fit = ResourceFit::Impossible;
         loop {
             let outline = self.outline_of(&code)?;
             if !self.code_with_resource(&outline, wanted).is_empty() {
-                return Ok(Fit::Certain);
+                return Ok(ResourceFit::Certain);
             }
             if !outline.opaque.is_empty() {
-                fit = Fit::Possible;
+                fit = ResourceFit::Possible;
             }
 
             let [label, rest @ ..] = wanted.path else {
                 return Ok(fit);
             };
-            code = self.declaring(&outline, *label)?;
+            code = self.code_declaring(&outline, *label)?;
             if code.is_empty() {
                 return Ok(fit);
             }
-            code.extend(constraining(&outline, *label));
+            code.extend(code_constraining(&outline, *label));
             wanted.path = rest;
         }
     }
 
     /// The code in an outline that is the wanted resource, or a module that may contain it.
-    fn code_with_resource(&self, outline: &Outline, wanted: Wanted<'_>) -> Vec<InactiveCode> {
+    fn code_with_resource(
+        &self,
+        outline: &InactiveOutline,
+        wanted: WantedResource<'_>,
+    ) -> Vec<InactiveCode> {
         let graph = &self.eval.graph;
         let mut found = Vec::new();
         for hosted in &outline.hosted {
@@ -462,7 +475,7 @@ impl AbsenceSearch<'_> {
     /// The computed labels of a node that could give a name if their operands had other values.
     fn other_names(&mut self, node: Node, missing: Label) -> Vec<InactiveCode> {
         let literals = self.eval.graph.node(node).structs.len();
-        if !missing.is_regular() || !self.may_compare(literals) {
+        if !missing.is_regular() || !self.spend_comparisons(literals) {
             return Vec::new();
         }
         let program = Arc::clone(&self.program);
@@ -478,14 +491,14 @@ impl AbsenceSearch<'_> {
                 let Declared::Dynamic { label, slot, .. } = declared else {
                     continue;
                 };
-                let pieces: Vec<Piece> = self
+                let pieces: Vec<LabelPiece> = self
                     .parts_of_label(*label)
                     .into_iter()
                     .map(|part| match Scalar::literal(program.code.expr(part)) {
-                        Some(scalar) => Piece::Text(self.text_in_name(scalar)),
-                        None => Piece::Unknown(part, frame),
+                        Some(scalar) => LabelPiece::Text(self.text_in_name(scalar)),
+                        None => LabelPiece::Unknown(part, frame),
                     })
-                    .filter(|piece| !matches!(piece, Piece::Text(text) if text.is_empty()))
+                    .filter(|piece| !matches!(piece, LabelPiece::Text(text) if text.is_empty()))
                     .collect();
                 if names::solve(&pieces, &name).is_some() {
                     let obstacle = Obstacle::OtherName {
@@ -493,7 +506,7 @@ impl AbsenceSearch<'_> {
                         env: frame,
                     };
                     let env = self.env_of_slot(*slot, frame, missing);
-                    found.push(self.behind(obstacle, slot.value, env));
+                    found.push(self.code_behind(obstacle, slot.value, env));
                 }
             }
         }

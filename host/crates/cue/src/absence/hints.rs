@@ -42,7 +42,7 @@ pub(super) fn referenced_labels(code: &Code) -> Set<Label> {
 
 impl AbsenceSearch<'_> {
     /// Takes some comparisons from the budget for hints. Returns whether there were enough.
-    pub(super) fn may_compare(&mut self, count: usize) -> bool {
+    pub(super) fn spend_comparisons(&mut self, count: usize) -> bool {
         if count > self.comparisons_left {
             return false;
         }
@@ -56,7 +56,7 @@ impl AbsenceSearch<'_> {
         if findings.any(|finding| finding.kind == FindingKind::Similar) {
             return Ok(());
         }
-        self.below(|search| {
+        self.with_substeps(|search| {
             search.point_to_similar_sibling(parent, missing, SimilarFields::New);
             Ok(())
         })
@@ -98,7 +98,8 @@ impl AbsenceSearch<'_> {
     ) -> bool {
         let is_hopeless = which == SimilarFields::New && self.surroundings.new_names.is_empty();
         let count = self.eval.graph.node(parent).arcs.len();
-        if is_hopeless || meant.is_index() || meant == Label::NONE || !self.may_compare(count) {
+        if is_hopeless || meant.is_index() || meant == Label::NONE || !self.spend_comparisons(count)
+        {
             return false;
         }
 
@@ -165,13 +166,13 @@ impl AbsenceSearch<'_> {
                     && !after.starts_with(char::is_alphanumeric)
             })
         };
-        self.may_compare(new_names.len()) && new_names.iter().any(has_word)
+        self.spend_comparisons(new_names.len()) && new_names.iter().any(has_word)
     }
 
     /// Points to a member of a loop's source, or a field of one, that has a similar and new value.
     pub(super) fn point_to_similar_value(&mut self, source: Node, missing: &str) -> Run<()> {
         let members = self.eval.graph.data_arcs(source);
-        if self.surroundings.new_names.is_empty() || !self.may_compare(members.len()) {
+        if self.surroundings.new_names.is_empty() || !self.spend_comparisons(members.len()) {
             return Ok(());
         }
 
@@ -198,11 +199,11 @@ impl AbsenceSearch<'_> {
         let places = self.places_of_field(field);
         let text = format!(
             "there is a similar {what}, {}{}",
-            self.shown_name(text),
+            self.displayed_name(text),
             self.in_parentheses(&places)
         );
         if self.draft.findings.iter().all(|known| known.text != text) {
-            self.add(FindingKind::Similar, text, &places);
+            self.add_finding(FindingKind::Similar, text, &places);
         }
     }
 
@@ -239,7 +240,7 @@ impl AbsenceSearch<'_> {
         is_wanted: &dyn Fn(&ExcludedField) -> bool,
     ) -> Option<ExcludedField> {
         let excluded = self.surroundings.excluded;
-        if excluded.is_empty() || !self.may_compare(excluded.len() / 16) {
+        if excluded.is_empty() || !self.spend_comparisons(excluded.len() / 16) {
             return None;
         }
 
@@ -287,7 +288,7 @@ impl AbsenceSearch<'_> {
             self.place(field.attribute),
             self.place(field.span),
         );
-        self.add(
+        self.add_finding(
             FindingKind::ExcludedFile,
             text,
             &[field.attribute, field.span],

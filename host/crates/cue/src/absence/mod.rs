@@ -36,7 +36,7 @@ use pravo_diag::{SourceMap, Span};
 
 use self::fields::MissingLevel;
 use self::obstacles::Obstacle;
-use self::outline::{InactiveCode, Outline};
+use self::outline::{InactiveCode, InactiveOutline};
 use crate::eval::Evaluator;
 use crate::graph::{Datum, FrameId, ROOT, Run};
 use crate::intern::{Label, Text};
@@ -139,18 +139,18 @@ pub struct AbsenceSearch<'a> {
     /// The inactive iterations of the comprehensions that were run again.
     iterations: Map<(ComprehensionId, FrameId), Rc<[InactiveCode]>>,
     /// What the inactive code of a node would add to it.
-    outlines: Map<Node, Rc<Outline>>,
+    outlines: Map<Node, Rc<InactiveOutline>>,
     /// The same for the paths below a node that do not exist.
     missing_levels: Map<(Node, Vec<Label>), Rc<MissingLevel>>,
     comparisons_left: usize,
     nesting: usize,
     is_exhausted: bool,
-    draft: Draft,
+    draft: ExplanationDraft,
 }
 
 /// The explanation that is being written.
 #[derive(Default)]
-struct Draft {
+struct ExplanationDraft {
     findings: Vec<Finding>,
     depth: u8,
     /// The fields on the path of the missing resource that do exist.
@@ -184,7 +184,7 @@ impl<'a> AbsenceSearch<'a> {
             comparisons_left: NAME_COMPARISONS,
             nesting: 0,
             is_exhausted: false,
-            draft: Draft::default(),
+            draft: ExplanationDraft::default(),
         }
     }
 

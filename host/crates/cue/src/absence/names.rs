@@ -7,7 +7,7 @@ use crate::program::ExprId;
 const ATTEMPTS: usize = 256;
 
 #[derive(Clone, Debug)]
-pub(super) enum Piece {
+pub(super) enum LabelPiece {
     Text(String),
     /// An expression without a value, such as the key of an element that does not exist.
     Unknown(ExprId, FrameId),
@@ -22,28 +22,32 @@ pub(super) struct NeededText {
 }
 
 /// The texts for the unknown pieces with which the pieces spell a name, if there are any.
-pub(super) fn solve(pieces: &[Piece], name: &str) -> Option<Vec<NeededText>> {
+pub(super) fn solve(pieces: &[LabelPiece], name: &str) -> Option<Vec<NeededText>> {
     let mut attempts = ATTEMPTS;
     solve_within(pieces, name, &mut attempts)
 }
 
-fn solve_within(pieces: &[Piece], name: &str, attempts: &mut usize) -> Option<Vec<NeededText>> {
+fn solve_within(
+    pieces: &[LabelPiece],
+    name: &str,
+    attempts: &mut usize,
+) -> Option<Vec<NeededText>> {
     *attempts = attempts.checked_sub(1)?;
     let (expr, env, rest) = match pieces {
         [] => return name.is_empty().then(Vec::new),
-        [Piece::Text(text), rest @ ..] => {
+        [LabelPiece::Text(text), rest @ ..] => {
             return solve_within(rest, name.strip_prefix(text.as_str())?, attempts);
         }
-        [Piece::Unknown(expr, env), rest @ ..] => (*expr, *env, rest),
+        [LabelPiece::Unknown(expr, env), rest @ ..] => (*expr, *env, rest),
     };
 
     let ends: Vec<usize> = match rest.first() {
         None => vec![name.len()],
-        Some(Piece::Text(next)) => name
+        Some(LabelPiece::Text(next)) => name
             .match_indices(next.as_str())
             .map(|(at, _)| at)
             .collect(),
-        Some(Piece::Unknown(..)) => name.char_indices().skip(1).map(|(at, _)| at).collect(),
+        Some(LabelPiece::Unknown(..)) => name.char_indices().skip(1).map(|(at, _)| at).collect(),
     };
     ends.into_iter().find_map(|end| {
         let (text, after) = name.split_at_checked(end)?;
@@ -61,10 +65,10 @@ mod tests {
     /// Each `*` in the pattern is an unknown piece.
     fn solved(pattern: &str, name: &str) -> Option<Vec<String>> {
         let piece = |text: &str| match text {
-            "*" => Piece::Unknown(ExprId::NONE, FrameId::NONE),
-            text => Piece::Text(text.to_owned()),
+            "*" => LabelPiece::Unknown(ExprId::NONE, FrameId::NONE),
+            text => LabelPiece::Text(text.to_owned()),
         };
-        let pieces: Vec<Piece> = pattern.split(' ').map(piece).collect();
+        let pieces: Vec<LabelPiece> = pattern.split(' ').map(piece).collect();
         let needed = solve(&pieces, name)?;
         Some(needed.into_iter().map(|one| one.text).collect())
     }

@@ -63,7 +63,7 @@ pub(super) fn comprehension_bodies(code: &Code) -> Map<StructId, ComprehensionId
 
 impl AbsenceSearch<'_> {
     /// Registers an obstacle, and returns the code behind it.
-    pub(super) fn behind(
+    pub(super) fn code_behind(
         &mut self,
         obstacle: Obstacle,
         expr: ExprId,
@@ -131,7 +131,7 @@ impl AbsenceSearch<'_> {
                     continue;
                 };
                 if let Some(obstacle) = self.obstacle_in(*clause, frame, next.is_empty()) {
-                    let mut body = self.behind(obstacle, comprehension.value, frame);
+                    let mut body = self.code_behind(obstacle, comprehension.value, frame);
                     self.pass_clause(*clause, &mut body);
                     found.extend(self.pass_clauses(later, body)?);
                 }
@@ -143,7 +143,7 @@ impl AbsenceSearch<'_> {
         if let Some(fallback) = comprehension.fallback
             && !frames.is_empty()
         {
-            found.push(self.behind(Obstacle::Fallback { id, env }, fallback, env));
+            found.push(self.code_behind(Obstacle::Fallback { id, env }, fallback, env));
         }
 
         let found: Rc<[InactiveCode]> = found.into();
@@ -210,7 +210,7 @@ impl AbsenceSearch<'_> {
         lost.into_iter()
             .map(|variant| {
                 let obstacle = Obstacle::Variant(variant);
-                self.behind(obstacle, variant.branch.expr, variant.disjunction.env)
+                self.code_behind(obstacle, variant.branch.expr, variant.disjunction.env)
             })
             .collect()
     }

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use super::AbsenceSearch;
-use super::names::{self, NeededText, Piece};
+use super::names::{self, LabelPiece, NeededText};
 use super::obstacles::{Obstacle, ObstacleId};
 use crate::graph::{
     Datum, Flags, FrameId, NO_NODE, Operand, ROOT, Run, Scalar, Target, Term, paths,
@@ -78,9 +78,9 @@ pub(super) struct HostedCode {
 
 /// What some inactive code would add to one node.
 #[derive(Default)]
-pub(super) struct Outline {
+pub(super) struct InactiveOutline {
     pub named: Map<Label, Vec<InactiveCode>>,
-    pub computed: Vec<(Vec<Piece>, InactiveCode)>,
+    pub computed: Vec<(Vec<LabelPiece>, InactiveCode)>,
     /// Elements whose positions depend on a comprehension.
     pub elements: Vec<InactiveCode>,
     /// The values of optional fields, and of patterns, which have no label.
@@ -92,15 +92,15 @@ pub(super) struct Outline {
 
 /// An outline that is being made.
 #[derive(Default)]
-struct Outliner {
-    outline: Outline,
+struct OutlineBuilder {
+    outline: InactiveOutline,
     /// The referenced nodes that the present piece of code has already brought in.
     followed: Set<Node>,
 }
 
 impl AbsenceSearch<'_> {
     /// What a node would have if its inactive code ran, or that of the structs around it.
-    pub(super) fn outline_of_node(&mut self, node: Node) -> Run<Rc<Outline>> {
+    pub(super) fn outline_of_node(&mut self, node: Node) -> Run<Rc<InactiveOutline>> {
         if let Some(known) = self.outlines.get(&node) {
             return Ok(Rc::clone(known));
         }
@@ -140,8 +140,8 @@ impl AbsenceSearch<'_> {
         }
 
         let outline = self.outline_of_node(parent)?;
-        let mut found = self.declaring(&outline, label)?;
-        found.extend(constraining(&outline, label));
+        let mut found = self.code_declaring(&outline, label)?;
+        found.extend(code_constraining(&outline, label));
         let conjuncts = &self.eval.graph.node(node).conjuncts;
         for code in &mut found {
             if conjuncts.iter().any(|own| own.expr == code.expr) {
@@ -166,7 +166,7 @@ impl AbsenceSearch<'_> {
                     field: label,
                 };
                 let env = self.env_of_slot(pattern.slot, pattern.env, label);
-                let mut code = self.behind(obstacle, value, env);
+                let mut code = self.code_behind(obstacle, value, env);
                 code.assumptions += 1;
                 found.push(code);
             }
@@ -175,7 +175,11 @@ impl AbsenceSearch<'_> {
     }
 
     /// The code in an outline that would declare a field.
-    pub(super) fn declaring(&mut self, outline: &Outline, label: Label) -> Run<Vec<InactiveCode>> {
+    pub(super) fn code_declaring(
+        &mut self,
+        outline: &InactiveOutline,
+        label: Label,
+    ) -> Run<Vec<InactiveCode>> {
         let mut found = outline.named.get(&label).cloned().unwrap_or_default();
         if label.is_index() {
             found.extend(outline.elements.iter().cloned());
@@ -200,8 +204,8 @@ impl AbsenceSearch<'_> {
         Ok(found)
     }
 
-    pub(super) fn outline_of(&mut self, code: &[InactiveCode]) -> Run<Outline> {
-        let mut outliner = Outliner::default();
+    pub(super) fn outline_of(&mut self, code: &[InactiveCode]) -> Run<InactiveOutline> {
+        let mut outliner = OutlineBuilder::default();
         for one in code {
             outliner.followed.clear();
             self.add_code(&mut outliner, one, Label::NONE)?;
@@ -210,7 +214,7 @@ impl AbsenceSearch<'_> {
     }
 
     /// `holder` is the label of the field that has the code as its value, if that is known.
-    fn add_code(&mut self, to: &mut Outliner, code: &InactiveCode, holder: Label) -> Run<()> {
+    fn add_code(&mut self, to: &mut OutlineBuilder, code: &InactiveCode, holder: Label) -> Run<()> {
         self.nested(|search| match code.expr.term() {
             Term::Expr => search.add_expression(to, code, holder),
             Term::File(literal) => search.add_struct(to, code, literal, holder),
@@ -221,7 +225,12 @@ impl AbsenceSearch<'_> {
         })
     }
 
-    fn add_expression(&mut self, to: &mut Outliner, code: &InactiveCode, holder: Label) -> Run<()> {
+    fn add_expression(
+        &mut self,
+        to: &mut OutlineBuilder,
+        code: &InactiveCode,
+        holder: Label,
+    ) -> Run<()> {
         let program = Arc::clone(&self.program);
         let parts: Vec<ExprId> = match program.code.expr(code.expr) {
             Expr::Struct(literal) => return self.add_struct(to, code, StructId(literal), holder),
@@ -255,7 +264,12 @@ impl AbsenceSearch<'_> {
         Ok(())
     }
 
-    fn add_target(&mut self, to: &mut Outliner, code: &InactiveCode, target: Node) -> Run<()> {
+    fn add_target(
+        &mut self,
+        to: &mut OutlineBuilder,
+        code: &InactiveCode,
+        target: Node,
+    ) -> Run<()> {
         let target = self.eval.graph.deref(target);
         if !to.followed.insert(target) {
             return Ok(());
@@ -273,7 +287,7 @@ impl AbsenceSearch<'_> {
 
     fn add_struct(
         &mut self,
-        to: &mut Outliner,
+        to: &mut OutlineBuilder,
         code: &InactiveCode,
         literal: StructId,
         holder: Label,
@@ -310,7 +324,7 @@ impl AbsenceSearch<'_> {
     /// `code` has the frame of the struct that the declaration is in.
     fn add_declaration(
         &mut self,
-        to: &mut Outliner,
+        to: &mut OutlineBuilder,
         code: &InactiveCode,
         declared: &Declared,
     ) -> Run<()> {
@@ -326,7 +340,7 @@ impl AbsenceSearch<'_> {
                 ..
             } => {
                 let pieces = self.pieces_of(*label, code.env)?;
-                if let [Piece::Text(name)] = pieces.as_slice() {
+                if let [LabelPiece::Text(name)] = pieces.as_slice() {
                     let label = self.eval.graph.scalars.texts.regular(name);
                     let mut value = self.code_of_slot(code, *slot, label);
 
@@ -354,7 +368,7 @@ impl AbsenceSearch<'_> {
         Ok(())
     }
 
-    fn add_list(&mut self, to: &mut Outliner, code: &InactiveCode, list: ListId) -> Run<()> {
+    fn add_list(&mut self, to: &mut OutlineBuilder, code: &InactiveCode, list: ListId) -> Run<()> {
         let program = Arc::clone(&self.program);
         let mut has_fixed_positions = true;
         for (index, element) in program.code.list(list).into_iter().flatten().enumerate() {
@@ -456,20 +470,20 @@ impl AbsenceSearch<'_> {
     }
 
     /// A computed label, as far as it is known. Adjacent texts are joined.
-    fn pieces_of(&mut self, label: ExprId, env: FrameId) -> Run<Vec<Piece>> {
+    fn pieces_of(&mut self, label: ExprId, env: FrameId) -> Run<Vec<LabelPiece>> {
         let mut pieces = Vec::new();
         for expr in self.parts_of_label(label) {
             let text = match self.eval.probe_expression(expr, env)?.result {
                 Some(Operand::Scalar(scalar)) => self.text_in_name(scalar),
                 _ => {
-                    pieces.push(Piece::Unknown(expr, env));
+                    pieces.push(LabelPiece::Unknown(expr, env));
                     continue;
                 }
             };
             match pieces.last_mut() {
-                Some(Piece::Text(earlier)) => earlier.push_str(&text),
+                Some(LabelPiece::Text(earlier)) => earlier.push_str(&text),
                 _ if text.is_empty() => {}
-                _ => pieces.push(Piece::Text(text)),
+                _ => pieces.push(LabelPiece::Text(text)),
             }
         }
         Ok(pieces)
@@ -492,7 +506,7 @@ impl AbsenceSearch<'_> {
     }
 }
 
-impl Outline {
+impl InactiveOutline {
     fn add_field(&mut self, label: Label, presence: Presence, value: InactiveCode) {
         if presence == Presence::Member {
             self.named.entry(label).or_default().push(value);
@@ -503,7 +517,7 @@ impl Outline {
 }
 
 /// The code in an outline that would apply to a field if something else declared it.
-pub(super) fn constraining(outline: &Outline, label: Label) -> Vec<InactiveCode> {
+pub(super) fn code_constraining(outline: &InactiveOutline, label: Label) -> Vec<InactiveCode> {
     let is_data = label.is_regular() || label.is_index();
     outline
         .constraints

@@ -9,7 +9,7 @@ use super::names::NeededText;
 use super::obstacles::{LoopObstacle, Obstacle, VariantObstacle};
 use super::outline::InactiveCode;
 use super::values::{Interest, MOST_PLACES};
-use super::wording::contains;
+use super::wording::span_contains;
 use super::{AbsenceSearch, FindingKind};
 use crate::graph::{
     BottomId, Datum, DefaultMode, FrameId, NO_NODE, Operand, Reason, Run, Target, paths, spans,
@@ -21,12 +21,12 @@ use crate::{Kinds, Node};
 
 /// The words before a reason, as in "it would be set at main.cue:4, but ", and their places.
 #[derive(Default)]
-pub(super) struct Lead {
+pub(super) struct ReasonPrefix {
     text: String,
     spans: Vec<Span>,
 }
 
-impl Lead {
+impl ReasonPrefix {
     pub(super) fn new(text: &str) -> Self {
         Self {
             text: text.to_owned(),
@@ -40,7 +40,7 @@ impl Lead {
 }
 
 /// What the source of a loop would need for the iteration that is missing.
-enum Lacking {
+enum MissingMember {
     /// The source is empty, and any member would do.
     Anything,
     Key(Label),
@@ -59,18 +59,18 @@ impl AbsenceSearch<'_> {
         for code in reasons {
             let span = self.span(code.expr);
             let lead = match verb {
-                Some(verb) if self.is_written(span) => Lead {
+                Some(verb) if self.is_written(span) => ReasonPrefix {
                     text: format!("it would be {verb} at {}, but ", self.place(span)),
                     spans: vec![span],
                 },
-                _ => Lead::default(),
+                _ => ReasonPrefix::default(),
             };
             self.nested(|search| search.explain_obstacle(code, &lead))?;
         }
         Ok(())
     }
 
-    pub(super) fn explain_obstacle(&mut self, code: &InactiveCode, lead: &Lead) -> Run<()> {
+    pub(super) fn explain_obstacle(&mut self, code: &InactiveCode, lead: &ReasonPrefix) -> Run<()> {
         match self.obstacle_of(code) {
             Some(Obstacle::Condition { condition, env }) => {
                 self.explain_condition(condition, env, false, lead)
@@ -87,7 +87,7 @@ impl AbsenceSearch<'_> {
                     lead.text,
                     self.place(span)
                 );
-                let name = self.shown_name(&paths::label_name(&self.eval.graph, field));
+                let name = self.displayed_name(&paths::label_name(&self.eval.graph, field));
                 self.add_with_last_word(FindingKind::Name, text, name, &lead.places_with(span));
                 Ok(())
             }
@@ -100,7 +100,7 @@ impl AbsenceSearch<'_> {
         condition: ExprId,
         env: FrameId,
         outcome: bool,
-        lead: &Lead,
+        lead: &ReasonPrefix,
     ) -> Run<()> {
         let span = self.span(condition);
         let quoted = self.quote_unless_secret(condition, env)?;
@@ -109,22 +109,27 @@ impl AbsenceSearch<'_> {
             lead.text,
             self.place(span)
         );
-        self.add(FindingKind::Condition, text, &lead.places_with(span));
-        self.below(|search| search.explain_expression(condition, env, &Interest::Members))
+        self.add_finding(FindingKind::Condition, text, &lead.places_with(span));
+        self.with_substeps(|search| search.explain_expression(condition, env, &Interest::Members))
     }
 
-    fn explain_attempt(&mut self, expr: ExprId, env: FrameId, lead: &Lead) -> Run<()> {
+    fn explain_attempt(&mut self, expr: ExprId, env: FrameId, lead: &ReasonPrefix) -> Run<()> {
         let span = self.span(expr);
         let text = format!(
             "{}the `try` at {} refers to a field that does not exist",
             lead.text,
             self.place(span)
         );
-        self.add(FindingKind::Condition, text, &lead.places_with(span));
-        self.below(|search| search.explain_expression(expr, env, &Interest::Place))
+        self.add_finding(FindingKind::Condition, text, &lead.places_with(span));
+        self.with_substeps(|search| search.explain_expression(expr, env, &Interest::Place))
     }
 
-    fn explain_fallback(&mut self, id: ComprehensionId, env: FrameId, lead: &Lead) -> Run<()> {
+    fn explain_fallback(
+        &mut self,
+        id: ComprehensionId,
+        env: FrameId,
+        lead: &ReasonPrefix,
+    ) -> Run<()> {
         let program = Arc::clone(&self.program);
         let Some(comprehension) = program.code.comprehension(id) else {
             return Ok(());
@@ -135,11 +140,11 @@ impl AbsenceSearch<'_> {
             lead.text,
             self.place(span)
         );
-        self.add(FindingKind::Condition, text, &lead.places_with(span));
+        self.add_finding(FindingKind::Condition, text, &lead.places_with(span));
 
-        self.below(|search| match comprehension.clauses.first() {
+        self.with_substeps(|search| match comprehension.clauses.first() {
             Some(LoweredClause::If(condition)) => {
-                search.explain_condition(*condition, env, true, &Lead::default())
+                search.explain_condition(*condition, env, true, &ReasonPrefix::default())
             }
             Some(LoweredClause::For { source: expr } | LoweredClause::TryLet(expr)) => {
                 search.explain_expression(*expr, env, &Interest::Place)
@@ -148,7 +153,7 @@ impl AbsenceSearch<'_> {
         })
     }
 
-    fn explain_other_name(&mut self, label: ExprId, env: FrameId, lead: &Lead) -> Run<()> {
+    fn explain_other_name(&mut self, label: ExprId, env: FrameId, lead: &ReasonPrefix) -> Run<()> {
         let span = self.span(label);
         let quoted = self.quote_unless_secret(label, env)?;
         let text = format!(
@@ -156,15 +161,15 @@ impl AbsenceSearch<'_> {
             lead.text,
             self.place(span)
         );
-        self.add(FindingKind::Name, text, &lead.places_with(span));
-        self.below(|search| search.explain_expression(label, env, &Interest::Place))
+        self.add_finding(FindingKind::Name, text, &lead.places_with(span));
+        self.with_substeps(|search| search.explain_expression(label, env, &Interest::Place))
     }
 
     fn explain_loop(
         &mut self,
         obstacle: LoopObstacle,
         needed: &[NeededText],
-        lead: &Lead,
+        lead: &ReasonPrefix,
     ) -> Run<()> {
         let LoopObstacle { source, env, .. } = obstacle;
         let span = self.span(source);
@@ -182,11 +187,11 @@ impl AbsenceSearch<'_> {
         };
         let lacking = self.lacking_in(over, obstacle, needed);
         match &lacking {
-            Lacking::Anything => {
-                self.add(FindingKind::Loop, start + ", which is empty", &places);
+            MissingMember::Anything => {
+                self.add_finding(FindingKind::Loop, start + ", which is empty", &places);
             }
-            Lacking::Key(label) => {
-                let key = self.shown_name(&paths::label_name(&self.eval.graph, *label));
+            MissingMember::Key(label) => {
+                let key = self.displayed_name(&paths::label_name(&self.eval.graph, *label));
                 let text = if label.is_index() {
                     start + ", which has no element at index"
                 } else {
@@ -194,22 +199,27 @@ impl AbsenceSearch<'_> {
                 };
                 self.add_with_last_word(FindingKind::Loop, text, key, &places);
             }
-            Lacking::Element(element) => {
+            MissingMember::Element(element) => {
                 let text = start + ", which does not contain";
-                self.add_with_last_word(FindingKind::Loop, text, self.shown_name(element), &places);
+                self.add_with_last_word(
+                    FindingKind::Loop,
+                    text,
+                    self.displayed_name(element),
+                    &places,
+                );
             }
-            Lacking::Computed(needed) => {
+            MissingMember::Computed(needed) => {
                 let computed = self.quote(needed.expr);
                 let computed = computed.as_deref().unwrap_or("the name");
                 let text = format!("{start}, in which {computed} is never");
-                let value = self.shown_name(&needed.text);
+                let value = self.displayed_name(&needed.text);
                 let places = [places.as_slice(), &[self.span(needed.expr)]].concat();
                 self.add_with_last_word(FindingKind::Loop, text, value, &places);
             }
         }
 
-        self.below(|search| match lacking {
-            Lacking::Key(label) if search.program.code.is_reference(source) => {
+        self.with_substeps(|search| match lacking {
+            MissingMember::Key(label) if search.program.code.is_reference(source) => {
                 match search.eval.probe_reference(source, env)?.result {
                     Some(Target::Node(field, _)) => {
                         search.explain_missing_field(field, &name, label, SimilarFields::New)?;
@@ -218,23 +228,28 @@ impl AbsenceSearch<'_> {
                     _ => Ok(()),
                 }
             }
-            Lacking::Anything | Lacking::Key(_) => {
+            MissingMember::Anything | MissingMember::Key(_) => {
                 search.explain_expression(source, env, &Interest::Members)
             }
-            Lacking::Element(text) | Lacking::Computed(NeededText { text, .. }) => {
+            MissingMember::Element(text) | MissingMember::Computed(NeededText { text, .. }) => {
                 search.explain_expression(source, env, &Interest::Member(text.clone()))?;
                 search.point_to_similar_value(over, &text)
             }
         })
     }
 
-    fn lacking_in(&mut self, over: Node, obstacle: LoopObstacle, needed: &[NeededText]) -> Lacking {
+    fn lacking_in(
+        &mut self,
+        over: Node,
+        obstacle: LoopObstacle,
+        needed: &[NeededText],
+    ) -> MissingMember {
         let is_list = self.eval.graph.kinds(over) == Kinds::LIST;
         for one in needed.iter().rev() {
             let is_of_this_loop = |up| self.eval.graph.frame_up(one.env, up) == obstacle.binding;
             match self.program.code.expr(one.expr) {
                 Expr::This { up } if is_of_this_loop(up) => {
-                    return Lacking::Element(one.text.clone());
+                    return MissingMember::Element(one.text.clone());
                 }
                 Expr::FrameLabel { up } if is_of_this_loop(up) => {
                     let label = match one.text.parse::<u16>() {
@@ -242,19 +257,19 @@ impl AbsenceSearch<'_> {
                         _ => self.eval.graph.scalars.texts.regular(&one.text),
                     };
                     if self.eval.graph.field(over, label).is_none() {
-                        return Lacking::Key(label);
+                        return MissingMember::Key(label);
                     }
                 }
                 _ => {}
             }
         }
         match needed.last() {
-            Some(last) if !obstacle.is_empty => Lacking::Computed(last.clone()),
-            _ => Lacking::Anything,
+            Some(last) if !obstacle.is_empty => MissingMember::Computed(last.clone()),
+            _ => MissingMember::Anything,
         }
     }
 
-    fn explain_variant(&mut self, variant: VariantObstacle, lead: &Lead) -> Run<()> {
+    fn explain_variant(&mut self, variant: VariantObstacle, lead: &ReasonPrefix) -> Run<()> {
         let VariantObstacle {
             node,
             disjunction,
@@ -285,8 +300,8 @@ impl AbsenceSearch<'_> {
             } else {
                 start + " is not chosen, and nothing selects it"
             };
-            self.add(FindingKind::Variant, text, &places);
-            return self.below(|search| {
+            self.add_finding(FindingKind::Variant, text, &places);
+            return self.with_substeps(|search| {
                 search.name_chosen_variant(variant)?;
                 search.explain_lack_of_selection(original, span)
             });
@@ -295,8 +310,9 @@ impl AbsenceSearch<'_> {
         // The conflict is best fixed where the node itself is written, and not in the variant.
         let mut conflict = self.places_of_error(error);
         let own = spans::of_conjuncts(&self.eval.graph, original);
-        conflict
-            .sort_by_key(|at| contains(span, *at) || !own.iter().any(|one| contains(*one, *at)));
+        conflict.sort_by_key(|at| {
+            span_contains(span, *at) || !own.iter().any(|one| span_contains(*one, *at))
+        });
         let text = match conflict.first() {
             Some(at) if self.eval.graph.is_final(error) => {
                 format!(
@@ -311,12 +327,12 @@ impl AbsenceSearch<'_> {
             None => format!("{start} lost, because of an error"),
         };
         places.extend(conflict.first());
-        self.add(FindingKind::Variant, text, &places);
+        self.add_finding(FindingKind::Variant, text, &places);
 
-        self.below(|search| {
+        self.with_substeps(|search| {
             let message = search.message_of(error);
             let text = format!("{message}{}", search.in_parentheses(&conflict));
-            search.add(FindingKind::Error, text, &conflict);
+            search.add_finding(FindingKind::Error, text, &conflict);
             search.name_refusing_struct(error, &conflict);
 
             match search.field_with_conflict(node, error)? {
@@ -350,12 +366,12 @@ impl AbsenceSearch<'_> {
             .iter()
             .filter_map(|info| self.program.code.struct_literal(info.literal))
             .map(|literal| literal.span)
-            .filter(|span| !conflict.iter().any(|at| contains(*span, *at)))
+            .filter(|span| !conflict.iter().any(|at| span_contains(*span, *at)))
             .take(MOST_PLACES)
             .collect();
         if !places.is_empty() {
             let text = format!("the other fields are declared at {}", self.places(&places));
-            self.add(FindingKind::Value, text, &places);
+            self.add_finding(FindingKind::Value, text, &places);
         }
     }
 
@@ -430,7 +446,7 @@ impl AbsenceSearch<'_> {
                 self.name_of_expression(chosen.branch),
                 self.in_parentheses(&places)
             );
-            self.add(FindingKind::Value, text, &places);
+            self.add_finding(FindingKind::Value, text, &places);
         }
         Ok(())
     }
@@ -440,12 +456,12 @@ impl AbsenceSearch<'_> {
         let node = self.value_node(field)?;
         let name = self.name_of_node(node);
         let mut places = self.places_of_field(field);
-        places.retain(|place| !contains(*place, variant));
+        places.retain(|place| !span_contains(*place, variant));
         if places.is_empty() {
             self.explain_unset(field, variant)?;
         } else {
             let text = format!("{name} is set at {}", self.places(&places));
-            self.add(FindingKind::Value, text, &places);
+            self.add_finding(FindingKind::Value, text, &places);
         }
         self.explain_inactive_setters(node).map(drop)
     }

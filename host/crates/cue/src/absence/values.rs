@@ -6,8 +6,8 @@ use pravo_diag::Span;
 
 use super::fields::keep_most_likely;
 use super::outline::InactiveCode;
-use super::reasons::Lead;
-use super::wording::{Secrecy, contains, secrecy_of};
+use super::reasons::ReasonPrefix;
+use super::wording::{Secrecy, secrecy_of, span_contains};
 use super::{AbsenceSearch, FindingKind};
 use crate::graph::{
     BottomId, Conjunct, FrameId, Operand, ROOT, Run, Scalar, StructInfo, Target, spans, versions,
@@ -42,15 +42,15 @@ pub(super) enum Interest {
 
 /// One of the expressions that are unified in a field.
 #[derive(Clone, Copy)]
-struct Part {
+struct FieldPart {
     expr: ExprId,
     env: FrameId,
-    role: Role,
+    role: PartRole,
 }
 
 /// Sorted by how much a part says about the value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Role {
+enum PartRole {
     Literal,
     Computed,
     Reference,
@@ -93,7 +93,7 @@ impl AbsenceSearch<'_> {
 
         // The operands and the default of a secret would give it away, so the chain ends here.
         if secrecy == Secrecy::Secret {
-            self.add(FindingKind::Value, format!("{name} is hidden{at}"), &places);
+            self.add_finding(FindingKind::Value, format!("{name} is hidden{at}"), &places);
             return Ok(());
         }
         let value = match probe.result {
@@ -103,7 +103,7 @@ impl AbsenceSearch<'_> {
             }
             Some(value @ (Operand::Scalar(_) | Operand::Node(_))) => value,
             Some(Operand::Unknown(_)) | None => {
-                self.add(FindingKind::Value, format!("{name} is set{at}"), &places);
+                self.add_finding(FindingKind::Value, format!("{name} is set{at}"), &places);
                 return Ok(());
             }
         };
@@ -115,27 +115,27 @@ impl AbsenceSearch<'_> {
             }
         }
 
-        let default = parts.iter().find(|part| part.role == Role::Default);
+        let default = parts.iter().find(|part| part.role == PartRole::Default);
         let has_default = self.eval.graph.default_of(field).is_some()
             && default.is_some()
-            && parts.iter().all(|part| part.role >= Role::Reference);
+            && parts.iter().all(|part| part.role >= PartRole::Reference);
         let shown = match self.shown_elements(value, secrecy)? {
             Some(elements) => elements,
             None => self.shown_value(value, secrecy),
         };
         if has_default {
             let text = format!("{name} has its default, {shown}{at}");
-            self.add(FindingKind::Default, text, &places);
+            self.add_finding(FindingKind::Default, text, &places);
         } else {
-            self.add(
+            self.add_finding(
                 FindingKind::Value,
                 format!("{name} is {shown}{at}"),
                 &places,
             );
         }
 
-        let is_unset = has_default || parts.iter().all(|part| part.role == Role::Constraint);
-        self.below(|search| {
+        let is_unset = has_default || parts.iter().all(|part| part.role == PartRole::Constraint);
+        self.with_substeps(|search| {
             search.explain_sources(&parts, value, interest)?;
             search.explain_guards(&parts, reader)?;
             let has_setter = match value {
@@ -161,7 +161,7 @@ impl AbsenceSearch<'_> {
             self.message_of(error),
             self.in_parentheses(&places)
         );
-        self.add(FindingKind::Error, text, &places);
+        self.add_finding(FindingKind::Error, text, &places);
     }
 
     /// A short list of scalars as it would be written, if all of them may be shown.
@@ -209,24 +209,29 @@ impl AbsenceSearch<'_> {
     }
 
     /// Follows the parts of a field that are not written out.
-    fn explain_sources(&mut self, parts: &[Part], value: Operand, interest: &Interest) -> Run<()> {
+    fn explain_sources(
+        &mut self,
+        parts: &[FieldPart],
+        value: Operand,
+        interest: &Interest,
+    ) -> Run<()> {
         let program = Arc::clone(&self.program);
         let is_set = parts.iter().any(|part| match part.role {
-            Role::Literal => matches!(value, Operand::Scalar(_)),
-            role => role == Role::Computed,
+            PartRole::Literal => matches!(value, Operand::Scalar(_)),
+            role => role == PartRole::Computed,
         });
         for part in parts {
             match (part.role, program.code.expr(part.expr)) {
-                (Role::Computed, _) | (Role::Literal, Expr::List(_)) => {
+                (PartRole::Computed, _) | (PartRole::Literal, Expr::List(_)) => {
                     self.explain_expression(part.expr, part.env, interest)?;
                 }
-                (Role::Reference, _) => {
+                (PartRole::Reference, _) => {
                     let is_source = parts.len() == 1 || self.supplies_value(*part, value)?;
                     if is_source {
                         self.explain_expression(part.expr, part.env, interest)?;
                     }
                 }
-                (Role::Default, Expr::Disjunction(operands)) if !is_set => {
+                (PartRole::Default, Expr::Disjunction(operands)) if !is_set => {
                     for (operand, is_default) in program.code.marked_operands(operands) {
                         if is_default && !matches!(program.code.expr(operand), Expr::Struct(_)) {
                             self.explain_expression(operand, part.env, interest)?;
@@ -240,8 +245,8 @@ impl AbsenceSearch<'_> {
     }
 
     /// Whether a reference gives a field its value, or some of its members, and not only a type.
-    fn supplies_value(&mut self, reference: Part, value: Operand) -> Run<bool> {
-        let Part { expr, env, .. } = reference;
+    fn supplies_value(&mut self, reference: FieldPart, value: Operand) -> Run<bool> {
+        let FieldPart { expr, env, .. } = reference;
         if let Operand::Scalar(own) = value {
             let other = self.eval.probe_expression(expr, env)?.result;
             let scalars = &self.eval.graph.scalars;
@@ -258,7 +263,7 @@ impl AbsenceSearch<'_> {
             return Ok(());
         }
         let outline = self.outline_of_node(node)?;
-        if !self.may_compare(outline.named.len() + outline.computed.len()) {
+        if !self.spend_comparisons(outline.named.len() + outline.computed.len()) {
             return Ok(());
         }
 
@@ -290,7 +295,7 @@ impl AbsenceSearch<'_> {
             }
         }
 
-        let mut likely = self.plausible(found);
+        let mut likely = self.plausible_reasons(found);
         keep_most_likely(&mut likely);
         let mut setters = Vec::new();
         for code in likely {
@@ -311,11 +316,12 @@ impl AbsenceSearch<'_> {
         let tag = missing.tags.get(&versions::canonical(graph, field));
         if let Some((span, tag)) = tag.and_then(|tag| missing.unset_tags.get(*tag)).cloned() {
             let text = format!("no value is given with `-t {tag}`");
-            self.add(FindingKind::Undeclared, text, &[span]);
+            self.add_finding(FindingKind::Undeclared, text, &[span]);
             return Ok(());
         }
 
-        let is_elsewhere = |span: &Span| self.is_written(*span) && !contains(*span, declaration);
+        let is_elsewhere =
+            |span: &Span| self.is_written(*span) && !span_contains(*span, declaration);
         let instance = graph
             .ancestors(field)
             .skip(1)
@@ -331,7 +337,7 @@ impl AbsenceSearch<'_> {
                 self.name_of_node(above),
                 self.in_parentheses(&places)
             );
-            self.add(FindingKind::Undeclared, text, &places);
+            self.add_finding(FindingKind::Undeclared, text, &places);
         }
         self.point_to_similar_ancestors(field)
     }
@@ -340,8 +346,8 @@ impl AbsenceSearch<'_> {
     /// table. If some values are literals, the references themselves are only types.
     fn places_of_instance(&self, node: Node) -> Vec<Span> {
         let parts = self.parts_of(node);
-        let has_literal = parts.iter().any(|part| part.role == Role::Literal);
-        let is_in_definition = |part: &Part| {
+        let has_literal = parts.iter().any(|part| part.role == PartRole::Literal);
+        let is_in_definition = |part: &FieldPart| {
             let graph = &self.eval.graph;
             let scope = graph.frame(part.env).node;
             graph.node(scope).structs.iter().any(|own| {
@@ -350,7 +356,9 @@ impl AbsenceSearch<'_> {
         };
         let mut places: Vec<Span> = parts
             .iter()
-            .filter(|part| part.role == Role::Literal || !has_literal && !is_in_definition(part))
+            .filter(|part| {
+                part.role == PartRole::Literal || !has_literal && !is_in_definition(part)
+            })
             .map(|part| self.span(part.expr))
             .collect();
 
@@ -366,14 +374,14 @@ impl AbsenceSearch<'_> {
     }
 
     /// Explains the true conditions under which a field is set, unless its reader is under them too.
-    fn explain_guards(&mut self, parts: &[Part], reader: Span) -> Run<()> {
+    fn explain_guards(&mut self, parts: &[FieldPart], reader: Span) -> Run<()> {
         let program = Arc::clone(&self.program);
-        for part in parts.iter().filter(|part| part.role <= Role::Reference) {
+        for part in parts.iter().filter(|part| part.role <= PartRole::Reference) {
             for (id, mut env) in self.enclosing_comprehensions(part.env) {
                 let Some(comprehension) = program.code.comprehension(id) else {
                     continue;
                 };
-                if contains(comprehension.span, reader)
+                if span_contains(comprehension.span, reader)
                     || !self.is_written(comprehension.span)
                     || self.alone_declares_path(id, env)
                 {
@@ -383,7 +391,7 @@ impl AbsenceSearch<'_> {
                     match clause {
                         LoweredClause::If(condition) => {
                             if !self.draft.explained.contains(&(*condition, env)) {
-                                let lead = Lead::new("it is set because ");
+                                let lead = ReasonPrefix::new("it is set because ");
                                 self.explain_condition(*condition, env, true, &lead)?;
                             }
                         }
@@ -430,14 +438,14 @@ impl AbsenceSearch<'_> {
     pub(super) fn places_of_field(&self, field: Node) -> Vec<Span> {
         let graph = &self.eval.graph;
         let parts = self.parts_of(field);
-        let is_set = parts.iter().any(|part| part.role <= Role::Computed);
+        let is_set = parts.iter().any(|part| part.role <= PartRole::Computed);
 
         // A type or a default says nothing about a value that is set, unless the command line sets it.
-        let is_in_file = |part: &Part| self.is_in_file(self.span(part.expr));
+        let is_in_file = |part: &FieldPart| self.is_in_file(self.span(part.expr));
         let keeps_types = !is_set || !parts.iter().all(is_in_file);
         let mut places: Vec<Span> = parts
             .iter()
-            .filter(|part| keeps_types || part.role <= Role::Reference)
+            .filter(|part| keeps_types || part.role <= PartRole::Reference)
             .map(|part| self.span(part.expr))
             .collect();
 
@@ -456,7 +464,7 @@ impl AbsenceSearch<'_> {
 
     /// The user's expressions that are unified in a field, the most telling first. References are
     /// not followed.
-    fn parts_of(&self, field: Node) -> Vec<Part> {
+    fn parts_of(&self, field: Node) -> Vec<FieldPart> {
         let graph = &self.eval.graph;
         let code = &self.program.code;
         let conjuncts = graph.node(field).conjuncts.iter().take(MOST_PARTS);
@@ -481,30 +489,30 @@ impl AbsenceSearch<'_> {
                     if is_only_braces {
                         continue;
                     }
-                    Role::Literal
+                    PartRole::Literal
                 }
                 _ => self.role_of(expr),
             };
             if self.is_written(self.span(expr)) {
-                parts.push(Part { expr, env, role });
+                parts.push(FieldPart { expr, env, role });
             }
         }
         parts.sort_by_key(|part| part.role);
         parts
     }
 
-    fn role_of(&self, expr: ExprId) -> Role {
+    fn role_of(&self, expr: ExprId) -> PartRole {
         let code = &self.program.code;
         match code.expr(expr) {
             Expr::List(list) => match code.list(ListId(list)).map(Vec::as_slice) {
-                Some([Element::Rest(_)]) => Role::Constraint,
-                _ => Role::Literal,
+                Some([Element::Rest(_)]) => PartRole::Constraint,
+                _ => PartRole::Literal,
             },
-            Expr::Disjunction(_) if code.marks_default(expr) => Role::Default,
-            Expr::Disjunction(_) | Expr::Kind(_) | Expr::Bound { .. } => Role::Constraint,
-            other if Scalar::literal(other).is_some() => Role::Literal,
-            _ if code.is_reference(expr) => Role::Reference,
-            _ => Role::Computed,
+            Expr::Disjunction(_) if code.marks_default(expr) => PartRole::Default,
+            Expr::Disjunction(_) | Expr::Kind(_) | Expr::Bound { .. } => PartRole::Constraint,
+            other if Scalar::literal(other).is_some() => PartRole::Literal,
+            _ if code.is_reference(expr) => PartRole::Reference,
+            _ => PartRole::Computed,
         }
     }
 

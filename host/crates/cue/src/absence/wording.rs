@@ -58,12 +58,12 @@ pub(super) fn secret_texts(eval: &Evaluator) -> Set<Text> {
     found
 }
 
-pub(super) fn contains(outer: Span, inner: Span) -> bool {
+pub(super) fn span_contains(outer: Span, inner: Span) -> bool {
     outer.file == inner.file && outer.start <= inner.start && inner.end <= outer.end
 }
 
 impl AbsenceSearch<'_> {
-    pub(super) fn add(&mut self, kind: FindingKind, text: String, spans: &[Span]) {
+    pub(super) fn add_finding(&mut self, kind: FindingKind, text: String, spans: &[Span]) {
         self.push(kind, text, None, spans);
     }
 
@@ -97,7 +97,7 @@ impl AbsenceSearch<'_> {
     }
 
     /// Adds steps that explain the last one.
-    pub(super) fn below(&mut self, explain: impl FnOnce(&mut Self) -> Run<()>) -> Run<()> {
+    pub(super) fn with_substeps(&mut self, explain: impl FnOnce(&mut Self) -> Run<()>) -> Run<()> {
         if self.is_full() {
             return Ok(());
         }
@@ -223,7 +223,7 @@ impl AbsenceSearch<'_> {
     }
 
     /// A key or a piece of a name: a number as it is, and anything else in quotes.
-    pub(super) fn shown_name(&self, text: &str) -> String {
+    pub(super) fn displayed_name(&self, text: &str) -> String {
         if self.is_secret_text(text) {
             format!("({HIDDEN})")
         } else if text.parse::<i64>().is_ok() {

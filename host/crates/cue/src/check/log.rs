@@ -31,11 +31,11 @@ pub(crate) struct Log {
 }
 
 /// What [`Log::end`] restores.
-pub(crate) struct Outer(usize, Option<TaskCode>, FrameId);
+pub(crate) struct OuterWork(usize, Option<TaskCode>, FrameId);
 
 impl Log {
-    pub fn begin(&mut self, code: Option<TaskCode>) -> Outer {
-        Outer(
+    pub fn begin(&mut self, code: Option<TaskCode>) -> OuterWork {
+        OuterWork(
             self.pending.len(),
             std::mem::replace(&mut self.code, code),
             self.frame,
@@ -43,7 +43,7 @@ impl Log {
     }
 
     #[inline]
-    pub fn end(&mut self, Outer(start, code, frame): Outer, is_finished: bool) {
+    pub fn end(&mut self, OuterWork(start, code, frame): OuterWork, is_finished: bool) {
         (self.code, self.frame) = (code, frame);
         if is_finished && self.pending.len() > start {
             self.reads.extend_from_slice(&self.pending[start..]);

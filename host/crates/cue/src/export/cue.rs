@@ -8,9 +8,9 @@ pub(super) use pravo_cue_library::encode::cue::{kinds_text, scalar};
 use pravo_diag::Span;
 
 use super::astutil::{names, numbering, paths};
-use super::lets::Lets;
+use super::lets::DeclaredLets;
 use super::tree::{Class, Constraint, Content, Field, Openness, Problem, Tree};
-use super::type_names::{Abbreviation, named};
+use super::type_names::{Abbreviation, abbreviate};
 use crate::Kinds;
 use crate::syntax::format::{binary_text, unary_text};
 use crate::syntax::literal::quote_label;
@@ -30,7 +30,7 @@ pub fn evaluated(tree: &Tree, options: Options, files: &[ast::File]) -> String {
     let writer = ValueWriter {
         options,
         is_schema: false,
-        lets: Lets::of(files),
+        lets: DeclaredLets::of(files),
     };
     let tree = tree.decided();
     match (&tree.content, writer.visible(tree).next()) {
@@ -81,7 +81,7 @@ fn imports(text: &str, files: &[ast::File]) -> String {
         let found = specs.filter_map(|spec| import_line(spec, &name));
         // Text from imported packages may use standard packages that the files do not import.
         let standard = crate::packages::paths()
-            .filter(|path| paths::own_name(path) == name)
+            .filter(|path| paths::default_package_name(path) == name)
             .map(|path| format!("{path:?}"));
         if let Some(line) = found.chain(standard).next()
             && !lines.contains(&line)
@@ -99,7 +99,7 @@ fn imports(text: &str, files: &[ast::File]) -> String {
 /// The text of an import, if the import gives its package the name `wanted`.
 fn import_line(spec: &ast::ImportSpec, wanted: &str) -> Option<String> {
     let path = crate::syntax::literal::plain_string(&spec.path.text)?;
-    let own = paths::own_name(&path);
+    let own = paths::default_package_name(&path);
     let local = spec.name.as_ref().map_or(own, |name| name.name.as_str());
     if local != wanted {
         return None;
@@ -122,7 +122,7 @@ pub(super) fn written(tree: &Tree, is_schema: bool) -> String {
     ValueWriter {
         options: Options { all: true },
         is_schema,
-        lets: Lets::default(),
+        lets: DeclaredLets::default(),
     }
     .value(&mut out, tree);
     out
@@ -146,7 +146,7 @@ fn lay_out(text: &str) -> String {
 struct ValueWriter {
     options: Options,
     is_schema: bool,
-    lets: Lets,
+    lets: DeclaredLets,
 }
 
 impl ValueWriter {
@@ -173,7 +173,7 @@ impl ValueWriter {
             out.push('[');
             self.value(out, &pattern.label);
             out.push_str("]: ");
-            self.spelled(out, &pattern.value);
+            self.value_as_spelled(out, &pattern.value);
             out.push('\n');
         }
         if tree.openness == Openness::Ellipsis {
@@ -182,7 +182,7 @@ impl ValueWriter {
     }
 
     /// A value, in its source spelling if it has one.
-    fn spelled(&self, out: &mut String, tree: &Tree) {
+    fn value_as_spelled(&self, out: &mut String, tree: &Tree) {
         match &tree.written {
             Some(text) => out.push_str(text),
             None => self.value(out, tree),
@@ -196,7 +196,7 @@ impl ValueWriter {
             return String::new();
         }
         let line = |(name, value): (&str, &ast::Expression)| {
-            format!("let {name} = {}\n", made(value.clone()))
+            format!("let {name} = {}\n", format_without_layout(value.clone()))
         };
         self.lets.used(spans, text).into_iter().map(line).collect()
     }
@@ -212,7 +212,7 @@ impl ValueWriter {
             None => {}
         }
         out.push_str(": ");
-        self.spelled(out, &field.value);
+        self.value_as_spelled(out, &field.value);
         out.push('\n');
     }
 
@@ -264,14 +264,14 @@ impl ValueWriter {
                     if at > 0 {
                         out.push_str(", ");
                     }
-                    self.spelled(out, element);
+                    self.value_as_spelled(out, element);
                 }
                 if self.is_schema
                     && let Some(rest) = rest.as_deref()
                 {
                     out.push_str(if elements.is_empty() { "..." } else { ", ..." });
                     if !matches!(rest.content, Content::Kinds(Kinds::TOP)) {
-                        self.spelled(out, rest);
+                        self.value_as_spelled(out, rest);
                     }
                 }
                 out.push(']');
@@ -308,7 +308,7 @@ impl ValueWriter {
             leading_types: mut parts,
             constraints: rest,
             trailing_types,
-        } = named(kinds, constraints);
+        } = abbreviate(kinds, constraints);
         for constraint in rest {
             let mut text = String::new();
             match constraint {
@@ -333,7 +333,7 @@ fn bottom(out: &mut String, problem: &Problem) {
 }
 
 /// An expression as text, without its own line breaks.
-fn made(value: ast::Expression) -> String {
+fn format_without_layout(value: ast::Expression) -> String {
     let span = value.span();
     let embedding = ast::Embedding {
         span,

@@ -32,7 +32,7 @@ const BATCH: usize = 32;
 /// Fails if the output exceeds the session's remaining budget.
 pub fn pretty_node(session: &mut Session, node: Node) -> Result<Option<String>, LimitExceeded> {
     let room = session.room();
-    let mut writer = Writer::new(session.graph(), room);
+    let mut writer = JsonWriter::new(session.graph(), room);
     if node == session.root() {
         writer
             .out
@@ -41,8 +41,8 @@ pub fn pretty_node(session: &mut Session, node: Node) -> Result<Option<String>, 
     let written = writer.value(node, 0);
     let mut out = writer.out;
     match written {
-        Ok(()) | Err(Unwritten::NotConcrete) => session.hold(out.len(), node)?,
-        Err(Unwritten::TooLong(at)) => {
+        Ok(()) | Err(WriteFailure::NotConcrete) => session.hold(out.len(), node)?,
+        Err(WriteFailure::TooLong(at)) => {
             session.hold(room.saturating_add(1).saturating_mul(2), at)?
         }
     }
@@ -53,39 +53,39 @@ pub fn pretty_node(session: &mut Session, node: Node) -> Result<Option<String>, 
 
 /// Why a value was not written.
 #[derive(Clone, Copy)]
-enum Unwritten {
+enum WriteFailure {
     NotConcrete,
     /// The output ran out of room at this node.
     TooLong(Node),
 }
 
 /// Writes settled nodes.
-struct Writer<'g> {
+struct JsonWriter<'g> {
     graph: &'g Graph,
     order: FieldOrder,
     out: String,
     /// How long the output may get.
     room: usize,
     /// Whether another thread is writing too.
-    has_help: bool,
+    has_helper_thread: bool,
 }
 
-impl<'g> Writer<'g> {
+impl<'g> JsonWriter<'g> {
     fn new(graph: &'g Graph, room: usize) -> Self {
         Self {
             graph,
             order: FieldOrder::default(),
             out: String::new(),
             room,
-            has_help: false,
+            has_helper_thread: false,
         }
     }
 
-    fn value(&mut self, node: Node, depth: usize) -> Result<(), Unwritten> {
+    fn value(&mut self, node: Node, depth: usize) -> Result<(), WriteFailure> {
         let concrete =
-            shapes::concrete(self.graph, &self.order, node).ok_or(Unwritten::NotConcrete)?;
+            shapes::concrete(self.graph, &self.order, node).ok_or(WriteFailure::NotConcrete)?;
         if depth > MAXIMUM_DEPTH {
-            return Err(Unwritten::NotConcrete);
+            return Err(WriteFailure::NotConcrete);
         }
 
         match concrete {
@@ -94,13 +94,13 @@ impl<'g> Writer<'g> {
             }
             Concrete::Scalar(scalar) => {
                 write_compact(&mut self.out, &self.graph.scalars.value(scalar))
-                    .map_err(|_| Unwritten::NotConcrete)?
+                    .map_err(|_| WriteFailure::NotConcrete)?
             }
             Concrete::List(elements) => self.composite(('[', ']'), &elements, depth)?,
             Concrete::Struct(fields) => self.composite(('{', '}'), &fields, depth)?,
         }
         if self.out.len() > self.room {
-            Err(Unwritten::TooLong(node))
+            Err(WriteFailure::TooLong(node))
         } else {
             Ok(())
         }
@@ -111,15 +111,15 @@ impl<'g> Writer<'g> {
         (open, close): (char, char),
         parts: &[Node],
         depth: usize,
-    ) -> Result<(), Unwritten> {
+    ) -> Result<(), WriteFailure> {
         self.out.push(open);
         if let Some(first) = parts.first() {
             let is_wide = parts.len() >= WIDE
-                && !self.has_help
+                && !self.has_helper_thread
                 && self.graph.has_structure(self.graph.deref(*first));
             let write = || {
                 if is_wide {
-                    self.parts_with_help(parts, depth + 1)
+                    self.parts_on_two_threads(parts, depth + 1)
                 } else {
                     self.parts(parts, depth + 1)
                 }
@@ -134,7 +134,7 @@ impl<'g> Writer<'g> {
     }
 
     /// Writes fields or elements, each on a new line and followed by a comma.
-    fn parts(&mut self, parts: &[Node], depth: usize) -> Result<(), Unwritten> {
+    fn parts(&mut self, parts: &[Node], depth: usize) -> Result<(), WriteFailure> {
         for part in parts {
             line(&mut self.out, Some(depth));
             if !self.graph.node(*part).label.is_index() {
@@ -154,11 +154,11 @@ impl<'g> Writer<'g> {
     /// Like [`Self::parts`]. This thread takes batches from the front and another from the back
     /// until they meet, so neither waits long for the other, and this one writes everything if the
     /// other cannot start.
-    fn parts_with_help(&mut self, parts: &[Node], depth: usize) -> Result<(), Unwritten> {
+    fn parts_on_two_threads(&mut self, parts: &[Node], depth: usize) -> Result<(), WriteFailure> {
         let taken = AtomicUsize::new(0);
         let take = |_: &&[Node]| taken.fetch_add(BATCH, Ordering::Relaxed) < parts.len();
         let mut helper = Self {
-            has_help: true,
+            has_helper_thread: true,
             ..Self::new(self.graph, self.room.saturating_sub(self.out.len()))
         };
         let from_the_back = move || {
@@ -169,14 +169,14 @@ impl<'g> Writer<'g> {
                 .map(|batch| helper.batch(batch, depth))
                 .collect()
         };
-        self.has_help = true;
+        self.has_helper_thread = true;
         let (front, back) = std::thread::scope(|scope| {
             let thread = std::thread::Builder::new().spawn_scoped(scope, from_the_back);
             let front = parts
                 .chunks(BATCH)
                 .take_while(take)
                 .try_for_each(|batch| self.parts(batch, depth));
-            let back: Result<Vec<String>, Unwritten> = match thread {
+            let back: Result<Vec<String>, WriteFailure> = match thread {
                 Ok(thread) => thread
                     .join()
                     .unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
@@ -184,14 +184,14 @@ impl<'g> Writer<'g> {
             };
             (front, back)
         });
-        self.has_help = false;
+        self.has_helper_thread = false;
         front?;
         self.out.extend(back?.into_iter().rev());
         Ok(())
     }
 
     /// Writes parts to a text of their own.
-    fn batch(&mut self, parts: &[Node], depth: usize) -> Result<String, Unwritten> {
+    fn batch(&mut self, parts: &[Node], depth: usize) -> Result<String, WriteFailure> {
         self.parts(parts, depth)?;
         self.room = self.room.saturating_sub(self.out.len());
         let next = String::with_capacity(self.out.len());

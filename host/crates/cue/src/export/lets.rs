@@ -13,12 +13,12 @@ use crate::syntax::ast::*;
 
 /// The lets of every struct that has some.
 #[derive(Debug, Default)]
-pub(super) struct Lets {
+pub(super) struct DeclaredLets {
     /// Names and values, by the struct that they stand in; `None` for a file.
     scopes: HashMap<Option<Span>, Vec<(String, Expression)>>,
 }
 
-impl Lets {
+impl DeclaredLets {
     /// Those of files.
     pub fn of(files: &[File]) -> Self {
         let mut lets = Self::default();

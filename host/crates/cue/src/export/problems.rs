@@ -10,12 +10,12 @@ use crate::inspect::{details, shapes};
 use crate::session::{Code as SessionCode, Session};
 
 /// Reads the errors and source texts of nodes.
-pub(super) struct Problems<'a> {
+pub(super) struct ProblemReader<'a> {
     pub session: &'a Session,
     pub sources: &'a SourceMap,
 }
 
-impl<'a> Problems<'a> {
+impl<'a> ProblemReader<'a> {
     pub fn problem(&self, node: Node, spans: &[Span], depth: usize) -> Problem {
         let code = self.session.error_code(node).map_or(Code::Eval, code_of);
         let causes = self

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use pravo_diag::{SourceMap, Span};
 
-use super::problems::Problems;
+use super::problems::ProblemReader;
 use super::tree::{Class, Code, Constraint, Content, Field, Openness, Pattern, Problem, Tree};
 use crate::inspect::{details, fields};
 use crate::program::{Operator, Presence};
@@ -49,7 +49,7 @@ pub fn schema_of(
 const CONSTRAINT_DEPTH: usize = 60;
 
 /// How many times its own length a text takes while it is written: it is made, read, and laid out.
-pub(super) const WRITTEN: usize = 4;
+pub(super) const TEXT_MEMORY_FACTOR: usize = 4;
 
 struct TreeBuilder<'a> {
     session: &'a mut Session,
@@ -74,8 +74,8 @@ impl TreeBuilder<'_> {
         Ok(tree)
     }
 
-    fn problems(&self) -> Problems<'_> {
-        Problems {
+    fn problems(&self) -> ProblemReader<'_> {
+        ProblemReader {
             session: self.session,
             sources: self.sources,
         }
@@ -193,7 +193,7 @@ impl TreeBuilder<'_> {
     /// shows its source.
     fn constraint_value(&mut self, node: Node, depth: usize) -> Result<Tree, LimitExceeded> {
         let mut value = self.node(node, depth)?;
-        if self.is_schema && is_wrong(&value) {
+        if self.is_schema && has_final_error(&value) {
             value.written = self
                 .problems()
                 .source(node, &value.spans, depth)
@@ -270,7 +270,7 @@ impl TreeBuilder<'_> {
                 Presence::Optional => Some(ast::Constraint::Optional),
             };
             let mut value = self.node(arc.node, depth + 1)?;
-            if arc.presence == Presence::Optional && is_wrong(&value) {
+            if arc.presence == Presence::Optional && has_final_error(&value) {
                 // An optional field with an error shows its source.
                 value.written = self
                     .problems()
@@ -284,8 +284,8 @@ impl TreeBuilder<'_> {
                 .into_iter()
                 .map(Into::into)
                 .collect();
-            self.held +=
-                WRITTEN * name.len() + attributes.iter().map(|text| text.len()).sum::<usize>();
+            self.held += TEXT_MEMORY_FACTOR * name.len()
+                + attributes.iter().map(|text| text.len()).sum::<usize>();
             tree.fields.push(Field {
                 name,
                 class,
@@ -410,7 +410,7 @@ impl TreeBuilder<'_> {
 }
 
 /// Whether a value, or one of its fields or elements, is a final error.
-fn is_wrong(tree: &Tree) -> bool {
+fn has_final_error(tree: &Tree) -> bool {
     let elements = if let Content::List { elements, .. } = &tree.content {
         elements.as_slice()
     } else {
@@ -423,7 +423,7 @@ fn is_wrong(tree: &Tree) -> bool {
         .map(|field| &field.value);
     tree.problem()
         .is_some_and(|problem| !problem.code.is_incomplete())
-        || elements.iter().chain(members).any(is_wrong)
+        || elements.iter().chain(members).any(has_final_error)
 }
 
 /// The bytes of a tree node and its text, without its children.
@@ -460,7 +460,7 @@ fn own_size(tree: &Tree, depth: usize) -> usize {
         | Content::Disjunction { .. } => 0,
     };
     let indent = 4 * depth;
-    size_of::<Field>() + tree.spans.len() * size_of::<Span>() + WRITTEN * (text + indent)
+    size_of::<Field>() + tree.spans.len() * size_of::<Span>() + TEXT_MEMORY_FACTOR * (text + indent)
 }
 
 /// The operator of a bound.

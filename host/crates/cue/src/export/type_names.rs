@@ -133,7 +133,7 @@ pub(super) struct Abbreviation<'c> {
 }
 
 /// Replaces kinds and bounds by type names where possible: `int & >=0 & <=255` becomes `uint8`.
-pub(super) fn named(kinds: Kinds, constraints: &[Constraint]) -> Abbreviation<'_> {
+pub(super) fn abbreviate(kinds: Kinds, constraints: &[Constraint]) -> Abbreviation<'_> {
     use ast::UnaryOperator as Operator;
     let all: Vec<&Constraint> = constraints.iter().collect();
     let is_integer = kinds == Kinds::INT;

@@ -2,7 +2,7 @@
 
 use pravo_diag::Span;
 
-use super::snapshot::WRITTEN;
+use super::snapshot::TEXT_MEMORY_FACTOR;
 use super::tree::{Class, Code, Content, Problem, Tree};
 use crate::inspect::{Concrete, details};
 use crate::session::{LimitExceeded, Session};
@@ -93,7 +93,7 @@ fn read_node(
             .sum(),
         Concrete::List(_) => 0,
     };
-    *held += size_of::<Value>() + WRITTEN * (text + 4 * depth);
+    *held += size_of::<Value>() + TEXT_MEMORY_FACTOR * (text + 4 * depth);
     session.hold(*held, node)?;
     let mut read_all = |nodes: &[Node]| -> Result<Option<Vec<Value>>, LimitExceeded> {
         stacker::maybe_grow(64 * 1024, 1024 * 1024, || {
@@ -210,7 +210,7 @@ fn collect_inside(tree: &Tree, path: &str, out: &mut Vec<Unfinished>) {
         match (field.class, field.constraint) {
             (_, Some(Constraint::Optional))
             | (Class::Hidden | Class::Definition | Class::HiddenDefinition, None) => {}
-            (_, Some(Constraint::Required)) if is_wrong(&field.value) => {}
+            (_, Some(Constraint::Required)) if has_final_error(&field.value) => {}
             (_, Some(Constraint::Required)) => {
                 let message = "the field is required but not present".to_owned();
                 out.push(Unfinished {
@@ -226,6 +226,6 @@ fn collect_inside(tree: &Tree, path: &str, out: &mut Vec<Unfinished>) {
 }
 
 /// Whether a value is an error that nothing can change.
-fn is_wrong(tree: &Tree) -> bool {
+fn has_final_error(tree: &Tree) -> bool {
     matches!(&tree.content, Content::Bottom(problem) if !problem.code.is_incomplete())
 }

@@ -8,14 +8,14 @@ use crate::{Map, Node, Set};
 
 /// The top level of a value.
 #[derive(Clone, Copy, PartialEq)]
-struct Summary {
+struct ValueSummary {
     value: Option<Disjunct>,
     members: Option<usize>,
     error: BottomId,
     is_unknown: bool,
 }
 
-impl Summary {
+impl ValueSummary {
     fn of(graph: &Graph, node: Node) -> Self {
         let node = graph.deref(node);
         let data = graph.node(node);
@@ -45,7 +45,7 @@ pub(crate) struct Changes {
     /// For each node, the run in which it has settled.
     settled_in: Vec<u32>,
     /// The nodes that got a conjunct in a later run, with their former value and that conjunct.
-    reopened: Map<Node, (Summary, Span)>,
+    reopened: Map<Node, (ValueSummary, Span)>,
     changed: Vec<(Node, Span)>,
     followed: Set<Node>,
     progressed: Vec<Node>,
@@ -66,7 +66,7 @@ impl Changes {
         if graph.node(node).phase != Phase::Settled || run.is_none_or(|run| *run >= self.runs) {
             return;
         }
-        let before = Summary::of(graph, node);
+        let before = ValueSummary::of(graph, node);
         if before.value.is_some() || before.members.is_some() {
             self.reopened
                 .entry(node)
@@ -82,7 +82,7 @@ impl Changes {
         self.runs = self.runs.saturating_add(1);
         self.reopened.retain(|node, (before, at)| {
             let is_settled = graph.node(graph.deref(*node)).phase == Phase::Settled;
-            if is_settled && Summary::of(graph, *node) != *before {
+            if is_settled && ValueSummary::of(graph, *node) != *before {
                 self.changed.push((*node, *at));
             }
             !is_settled

@@ -28,7 +28,7 @@ const AFTER: u32 = u32::MAX;
 
 /// Where a step belongs.
 #[derive(Clone)]
-struct Place {
+struct StepPosition {
     key: Vec<u32>,
     answers: SetId,
     time: Time,
@@ -36,7 +36,7 @@ struct Place {
     batch: Option<StepId>,
 }
 
-pub(super) struct Sorter<'g> {
+pub(super) struct ArrivalSorter<'g> {
     graph: &'g Graph,
     timeline: &'g Timeline,
     /// The answers that the node needs. Others may or may not have arrived, and must have no
@@ -47,12 +47,12 @@ pub(super) struct Sorter<'g> {
     /// Their wakes, in order. Only these are counted, so that unrelated code does not move the
     /// parts from one source past those from another.
     wakes: Vec<Wake>,
-    places: RefCell<Map<StepId, Rc<Place>>>,
+    places: RefCell<Map<StepId, Rc<StepPosition>>>,
     /// The batch of what one batch copies from another.
     copies: RefCell<Map<(StepId, StepId), StepId>>,
 }
 
-impl<'g> Sorter<'g> {
+impl<'g> ArrivalSorter<'g> {
     /// `None` if the node's parts are in order as they are.
     pub fn of(graph: &'g Graph, node: Node) -> Option<Self> {
         let timeline = &graph.timeline;
@@ -165,7 +165,7 @@ impl<'g> Sorter<'g> {
         let mut sorted = Vec::new();
         let mut late = Vec::new();
         for (part, step) in parts {
-            match self.timeline.is_late(step).then(|| self.place(step)) {
+            match self.timeline.is_late(step).then(|| self.position_of(step)) {
                 Some(place) if place.time.round > 0 => late.push((part, place)),
                 _ => sorted.push(part),
             }
@@ -184,11 +184,11 @@ impl<'g> Sorter<'g> {
         sorted
     }
 
-    fn place(&self, step: StepId) -> Rc<Place> {
+    fn position_of(&self, step: StepId) -> Rc<StepPosition> {
         if let Some(known) = self.places.borrow().get(&step) {
             return Rc::clone(known);
         }
-        let start = Rc::new(Place {
+        let start = Rc::new(StepPosition {
             key: vec![0],
             answers: SetId::default(),
             time: Time::default(),
@@ -200,12 +200,12 @@ impl<'g> Sorter<'g> {
             return start;
         }
         let mut place = stacker::maybe_grow(64 * 1024, 1024 * 1024, || {
-            let cause = self.place(self.timeline.cause(step));
+            let cause = self.position_of(self.timeline.cause(step));
             match self.timeline.event(step) {
-                None => Place::clone(&cause),
+                None => StepPosition::clone(&cause),
                 Some(Event::Task { start, inputs }) => self.task(step, &cause, start, inputs),
                 Some(Event::Copy { original, to }) => {
-                    self.copy(step, &cause, &self.place(original), to)
+                    self.copy(step, &cause, &self.position_of(original), to)
                 }
                 Some(Event::Constraint { field, is_first }) => {
                     self.constraint(step, &cause, field, is_first)
@@ -238,7 +238,7 @@ impl<'g> Sorter<'g> {
         (self.wakes.partition_point(|other| *other < wake) - first) as u32
     }
 
-    fn task(&self, step: StepId, cause: &Place, start: Time, inputs: Clock) -> Place {
+    fn task(&self, step: StepId, cause: &StepPosition, start: Time, inputs: Clock) -> StepPosition {
         // An answer that is there may not have reached the task's input yet.
         let waits = !self.timeline.is_subset(inputs.answers, cause.answers)
             || inputs.time.wake > cause.time.wake;
@@ -249,7 +249,7 @@ impl<'g> Sorter<'g> {
         let time = self.timeline.finish(start, made, inputs);
 
         let batch = cause.batch.map(|batch| if waits { step } else { batch });
-        Place {
+        StepPosition {
             key: [&self.prefix(time)[..], &cause.key].concat(),
             answers: self.timeline.sets().union(cause.answers, inputs.answers),
             time,
@@ -257,7 +257,13 @@ impl<'g> Sorter<'g> {
         }
     }
 
-    fn copy(&self, step: StepId, reference: &Place, original: &Place, to: Node) -> Place {
+    fn copy(
+        &self,
+        step: StepId,
+        reference: &StepPosition,
+        original: &StepPosition,
+        to: Node,
+    ) -> StepPosition {
         if original.time.round <= reference.time.round {
             return self.combine(step, reference, AFTER, original);
         }
@@ -290,7 +296,13 @@ impl<'g> Sorter<'g> {
     }
 
     /// A constraint is applied once both it and its field are there.
-    fn constraint(&self, step: StepId, constraint: &Place, field: Node, is_first: bool) -> Place {
+    fn constraint(
+        &self,
+        step: StepId,
+        constraint: &StepPosition,
+        field: Node,
+        is_first: bool,
+    ) -> StepPosition {
         let all = self.timeline.declarations(field);
         let clock = |one: &Declaration| self.timeline.clock(one.step);
         // A declaration that adds nothing to the node may be yet to come, even if its answer is
@@ -305,13 +317,13 @@ impl<'g> Sorter<'g> {
         let needed = all
             .iter()
             .filter(|one| self.timeline.is_subset(clock(one).answers, answers));
-        let places = Vec::from_iter(needed.map(|one| self.place(one.step)));
+        let places = Vec::from_iter(needed.map(|one| self.position_of(one.step)));
         let Some(first) = places.iter().min_by_key(|place| &place.key) else {
             let answers = self
                 .timeline
                 .sets()
                 .union(constraint.answers, self.timeline.clock(step).answers);
-            return Place {
+            return StepPosition {
                 answers,
                 ..constraint.clone()
             };
@@ -333,7 +345,13 @@ impl<'g> Sorter<'g> {
     }
 
     /// The place of a step that needs two others, and happens at the later one.
-    fn combine(&self, step: StepId, later: &Place, side: u32, earlier: &Place) -> Place {
+    fn combine(
+        &self,
+        step: StepId,
+        later: &StepPosition,
+        side: u32,
+        earlier: &StepPosition,
+    ) -> StepPosition {
         let answers = self.timeline.sets().union(later.answers, earlier.answers);
         let batch = later.batch.zip(earlier.batch).map(|(one, other)| {
             if answers != later.answers {
@@ -345,7 +363,7 @@ impl<'g> Sorter<'g> {
             }
         });
         let round = later.time.round.max(self.timeline.round(answers));
-        Place {
+        StepPosition {
             key: [&[round], &later.key[1..], &[side], &earlier.key].concat(),
             answers,
             time: Time {
@@ -366,7 +384,7 @@ pub(crate) fn sort_disjunctions(graph: &Graph, node: Node, all: &mut [Conjunct])
     let step = |one: &Conjunct| graph.timeline.step_of(node, Subject::Disjunction(*one));
     if all.len() > 1
         && all.iter().any(|one| graph.timeline.is_late(step(one)))
-        && let Some(sorter) = Sorter::of_steps(graph, node, all.iter().map(step).collect())
+        && let Some(sorter) = ArrivalSorter::of_steps(graph, node, all.iter().map(step).collect())
     {
         all.copy_from_slice(&sorter.sorted(all.iter().map(|one| (*one, step(one)))));
     }
@@ -383,9 +401,9 @@ pub(crate) fn is_read_in_one_order(
     let answer = sole_answer(graph, reader);
     let timeline = &graph.timeline;
     answer.is_some_and(|answer| timeline.has_only(timeline.context.inputs, answer))
-        && [copy, original]
-            .into_iter()
-            .all(|node| sole_answer(graph, node) == answer && Sorter::of(graph, node).is_none())
+        && [copy, original].into_iter().all(|node| {
+            sole_answer(graph, node) == answer && ArrivalSorter::of(graph, node).is_none()
+        })
 }
 
 fn sole_answer(graph: &Graph, node: Node) -> Option<QuestionId> {

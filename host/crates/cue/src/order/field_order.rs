@@ -2,8 +2,8 @@
 
 use std::sync::{Mutex, PoisonError};
 
-use super::precedence::{self, Precedence};
-use super::view::{self, ArcIndex, DynamicArcs, View};
+use super::precedence::{self, PrecedenceGraph};
+use super::view::{self, ArcIndex, DynamicArcs, OrderView};
 use super::{keys, sharing, sources, toposort};
 use crate::graph::{Flags, Graph, NodeData, StructInfo};
 use crate::intern::Label;
@@ -11,7 +11,7 @@ use crate::program::{Declared, StructId, StructLiteral};
 use crate::{Kinds, Map, Node, Set};
 
 /// How many orders are kept.
-const KEPT: usize = 4_096;
+const MOST_CACHED_ORDERS: usize = 4_096;
 
 /// Caches the permutation of arcs by the labels, literals and references that determine it.
 #[derive(Debug, Default)]
@@ -34,7 +34,7 @@ impl FieldOrder {
 
     fn keep(&self, key: Vec<u32>, order: &[usize]) {
         let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if kept.len() >= KEPT {
+        if kept.len() >= MOST_CACHED_ORDERS {
             kept.clear();
         }
         kept.insert(key.into(), order.iter().map(|at| *at as u32).collect());
@@ -48,10 +48,10 @@ impl FieldOrder {
             return data.arcs.to_vec();
         }
         if !needs_sorting(graph, data) {
-            return View::with(graph, node, 0, |view| view.arcs.to_vec());
+            return OrderView::with(graph, node, 0, |view| view.arcs.to_vec());
         }
         let sorted = |node, followed| {
-            View::with(graph, node, followed, |view| {
+            OrderView::with(graph, node, followed, |view| {
                 self.cached(graph, view, &view.arcs)
             })
         };
@@ -70,7 +70,7 @@ impl FieldOrder {
     }
 
     pub(crate) fn arcs_with(&self, graph: &Graph, node: Node, constraints: &[Node]) -> Vec<Node> {
-        View::with(graph, node, 0, |data| {
+        OrderView::with(graph, node, 0, |data| {
             let mut arcs = data.arcs.to_vec();
             // Skip constraints whose label already has an arc.
             let known: Set<Label> = arcs.iter().map(|arc| graph.node(*arc).label).collect();
@@ -84,7 +84,7 @@ impl FieldOrder {
         })
     }
 
-    fn cached(&self, graph: &Graph, data: View<'_>, arcs: &[Node]) -> Vec<Node> {
+    fn cached(&self, graph: &Graph, data: OrderView<'_>, arcs: &[Node]) -> Vec<Node> {
         let computed = view::dynamic_arcs(graph, &data);
         if !computed.is_empty() || data.flags.contains(Flags::DATA) {
             return compute(graph, data, arcs, computed)
@@ -111,10 +111,15 @@ impl FieldOrder {
     }
 }
 
-fn compute(graph: &Graph, data: View<'_>, arcs: &[Node], mut computed: DynamicArcs) -> Vec<usize> {
+fn compute(
+    graph: &Graph,
+    data: OrderView<'_>,
+    arcs: &[Node],
+    mut computed: DynamicArcs,
+) -> Vec<usize> {
     let by_label = ArcIndex::new(arcs.iter().map(|arc| graph.node(*arc).label));
     let sources = sources::of_node(graph, data, arcs, &by_label, &computed);
-    let mut precedence = Precedence::new(arcs.len());
+    let mut precedence = PrecedenceGraph::new(arcs.len());
     precedence::add_sources(graph, &sources, &by_label, &mut computed, &mut precedence);
     precedence.chain_the_rest();
     let names: Vec<&str> = arcs

@@ -5,13 +5,13 @@
 
 use std::collections::VecDeque;
 
-use super::iteration::{Ranks, rank_named};
-use super::view::{DynamicArcs, View};
+use super::iteration::{LabelRanks, rank_named};
+use super::view::{DynamicArcs, OrderView};
 use crate::graph::{Conjunct, FrameId, Graph, NodeData, Term};
 use crate::program::{ComprehensionId, Declared, Expr, ExprId, LoweredClause, Operands, StructId};
 use crate::{Map, Node, Set};
 
-enum Queued {
+enum QueuedWork {
     Reference(ExprId),
     Call(ExprId, Operands, FrameId),
     Comprehension(ComprehensionId, FrameId),
@@ -19,23 +19,28 @@ enum Queued {
     Label(ExprId),
 }
 
-struct Replay<'g> {
+struct InsertionReplay<'g> {
     graph: &'g Graph,
-    data: View<'g>,
-    ranks: &'g mut Ranks,
-    queue: VecDeque<Queued>,
+    data: OrderView<'g>,
+    ranks: &'g mut LabelRanks,
+    queue: VecDeque<QueuedWork>,
     computed: DynamicArcs,
     /// The targets of each reference, of which it has several in a `for`.
     targets: Map<ExprId, VecDeque<Node>>,
-    copies: Copies,
+    copies: LiteralFrames,
     /// The frames of the literals that have been inserted.
     inserted: Set<FrameId>,
 }
 
 /// The frames of a literal, by the frame in which it, or the comprehension around it, is written.
-type Copies = Map<(StructId, FrameId), Vec<FrameId>>;
+type LiteralFrames = Map<(StructId, FrameId), Vec<FrameId>>;
 
-pub(super) fn rank(graph: &Graph, data: View<'_>, computed: DynamicArcs, ranks: &mut Ranks) {
+pub(super) fn rank(
+    graph: &Graph,
+    data: OrderView<'_>,
+    computed: DynamicArcs,
+    ranks: &mut LabelRanks,
+) {
     let mut targets: Map<_, VecDeque<_>> = Map::default();
     for origin in data.state.iter().flat_map(|state| &state.origins) {
         targets
@@ -43,7 +48,7 @@ pub(super) fn rank(graph: &Graph, data: View<'_>, computed: DynamicArcs, ranks: 
             .or_default()
             .push_back(origin.target);
     }
-    let mut replay = Replay {
+    let mut replay = InsertionReplay {
         graph,
         data,
         ranks,
@@ -62,7 +67,7 @@ pub(super) fn rank(graph: &Graph, data: View<'_>, computed: DynamicArcs, ranks: 
     }
 }
 
-fn copies(graph: &Graph, data: &NodeData) -> Copies {
+fn copies(graph: &Graph, data: &NodeData) -> LiteralFrames {
     let code = graph.code();
     let literals = data
         .structs
@@ -82,7 +87,7 @@ fn copies(graph: &Graph, data: &NodeData) -> Copies {
             );
         }
     }
-    let mut copies = Copies::default();
+    let mut copies = LiteralFrames::default();
     for one in &data.structs {
         let between = clause_frames.get(&one.literal).copied().unwrap_or(0);
         let around = (0..=between).fold(one.frame, |frame, _| graph.frame(frame).up);
@@ -94,14 +99,14 @@ fn copies(graph: &Graph, data: &NodeData) -> Copies {
     copies
 }
 
-impl Replay<'_> {
+impl InsertionReplay<'_> {
     fn drain(&mut self) {
         let graph = self.graph;
         while let Some(next) = self.queue.pop_front() {
             match next {
-                Queued::Reference(expr) => self.follow(expr),
+                QueuedWork::Reference(expr) => self.follow(expr),
                 // `and` brings the elements of a list, and `close` brings its argument.
-                Queued::Call(expr, operands, env) => {
+                QueuedWork::Call(expr, operands, env) => {
                     for target in self.targets.remove(&expr).unwrap_or_default() {
                         self.conjuncts(&self.data.conjuncts_of(graph, target));
                     }
@@ -113,7 +118,7 @@ impl Replay<'_> {
                         }
                     }
                 }
-                Queued::Comprehension(id, env) => {
+                QueuedWork::Comprehension(id, env) => {
                     if let Some(comprehension) = graph.code().comprehension(id) {
                         for body in [comprehension.value]
                             .into_iter()
@@ -123,7 +128,7 @@ impl Replay<'_> {
                         }
                     }
                 }
-                Queued::Label(value) => {
+                QueuedWork::Label(value) => {
                     let position = self.computed.get_mut(&value).and_then(VecDeque::pop_front);
                     if let Some(arc) = position.and_then(|at| self.data.arcs.get(at)) {
                         self.ranks.add(graph.node(*arc).label);
@@ -162,9 +167,9 @@ impl Replay<'_> {
                     .operand_ids(operands)
                     .for_each(|operand| self.value(operand, env)),
                 (_, Expr::Call(operands)) => {
-                    self.queue.push_back(Queued::Call(expr, operands, env))
+                    self.queue.push_back(QueuedWork::Call(expr, operands, env))
                 }
-                _ => self.queue.push_back(Queued::Reference(expr)),
+                _ => self.queue.push_back(QueuedWork::Reference(expr)),
             }
         });
     }
@@ -184,8 +189,10 @@ impl Replay<'_> {
                 Declared::Embedding(value) => self.value(*value, frame),
                 Declared::Comprehension(id) => self
                     .queue
-                    .push_back(Queued::Comprehension(ComprehensionId(*id), frame)),
-                Declared::Dynamic { slot, .. } => self.queue.push_back(Queued::Label(slot.value)),
+                    .push_back(QueuedWork::Comprehension(ComprehensionId(*id), frame)),
+                Declared::Dynamic { slot, .. } => {
+                    self.queue.push_back(QueuedWork::Label(slot.value))
+                }
                 Declared::Field(_) | Declared::Pattern { .. } => {}
             }
         }

@@ -1,7 +1,7 @@
 //! The order in which a `for` clause visits the fields of a struct.
 
 use super::insertion;
-use super::view::{self, View};
+use super::view::{self, OrderView};
 use crate::graph::{Graph, StructInfo};
 use crate::intern::Label;
 use crate::program::{ComprehensionId, Declared, Expr, ExprId, StructId, StructLiteral};
@@ -9,9 +9,9 @@ use crate::{Map, Node};
 
 /// The rank of each label.
 #[derive(Default)]
-pub(super) struct Ranks(Map<Label, usize>);
+pub(super) struct LabelRanks(Map<Label, usize>);
 
-impl Ranks {
+impl LabelRanks {
     /// Gives a label the next rank, unless it has one.
     pub(super) fn add(&mut self, label: Label) {
         let next = self.0.len();
@@ -27,10 +27,10 @@ impl Ranks {
 /// The arcs in the order in which the literals mention them. Computed labels are placed by
 /// [`insertion`].
 pub(crate) fn arcs(graph: &Graph, node: Node) -> Vec<Node> {
-    View::with(graph, node, 0, |data| arcs_of(graph, data))
+    OrderView::with(graph, node, 0, |data| arcs_of(graph, data))
 }
 
-fn arcs_of(graph: &Graph, data: View<'_>) -> Vec<Node> {
+fn arcs_of(graph: &Graph, data: OrderView<'_>) -> Vec<Node> {
     let mut arcs = data.arcs.to_vec();
     let literals = || {
         data.structs
@@ -38,7 +38,7 @@ fn arcs_of(graph: &Graph, data: View<'_>) -> Vec<Node> {
             .filter_map(|StructInfo { literal, .. }| graph.code().struct_literal(*literal))
     };
     if literals().any(|literal| literal.deferred || !literal.constraints.is_empty()) {
-        let mut ranks = Ranks::default();
+        let mut ranks = LabelRanks::default();
         let computed = view::dynamic_arcs(graph, &data);
         if computed.is_empty() {
             literals().for_each(|literal| rank_named(graph, literal, &mut ranks));
@@ -51,7 +51,7 @@ fn arcs_of(graph: &Graph, data: View<'_>) -> Vec<Node> {
 }
 
 /// Ranks the fields that a literal names, including those in embedded literals and comprehensions.
-pub(super) fn rank_named(graph: &Graph, literal: &StructLiteral, ranks: &mut Ranks) {
+pub(super) fn rank_named(graph: &Graph, literal: &StructLiteral, ranks: &mut LabelRanks) {
     let code = graph.code();
     let mut open = vec![(literal.declarations.iter(), false)];
     while let Some((declarations, in_comprehension)) = open.last_mut() {

@@ -7,8 +7,8 @@
 use pravo_diag::Span;
 use smallvec::SmallVec;
 
-use super::provenance::{self, Conjunction};
-use super::view::View;
+use super::provenance::{self, ConjunctionOperands};
+use super::view::OrderView;
 use crate::Node;
 use crate::graph::{Graph, StructInfo, spans};
 use crate::program::{Declared, ExprId, StructId, StructLiteral};
@@ -44,7 +44,7 @@ impl KeyedLiteral<'_> {
         &self,
         sources: &[KeyedLiteral<'_>],
         positions: &[(u32, u32)],
-        operands: &Conjunction,
+        operands: &ConjunctionOperands,
         key: &mut Vec<u32>,
     ) {
         let rank = |span: Span| positions.partition_point(|other| *other < position(span)) as u32;
@@ -81,9 +81,9 @@ impl KeyedLiteral<'_> {
 }
 
 /// For each literal of a node, the number of references that led to it, and the first.
-pub(super) type Paths = SmallVec<[(usize, Option<ExprId>); 12]>;
+pub(super) type ReferencePaths = SmallVec<[(usize, Option<ExprId>); 12]>;
 
-pub(super) fn paths(graph: &Graph, data: View<'_>) -> Paths {
+pub(super) fn paths(graph: &Graph, data: OrderView<'_>) -> ReferencePaths {
     data.structs
         .iter()
         .map(|one| provenance::path_to(graph, &data, one.info))
@@ -92,7 +92,12 @@ pub(super) fn paths(graph: &Graph, data: View<'_>) -> Paths {
 
 /// Everything that the order depends on if no field is dynamic: labels, literals, references and
 /// conjuncts.
-pub(super) fn exact(graph: &Graph, data: View<'_>, arcs: &[Node], paths: &Paths) -> Vec<u32> {
+pub(super) fn exact(
+    graph: &Graph,
+    data: OrderView<'_>,
+    arcs: &[Node],
+    paths: &ReferencePaths,
+) -> Vec<u32> {
     let mut key =
         Vec::with_capacity(3 + arcs.len() + 3 * data.structs.len() + data.conjuncts.len());
     key.push(arcs.len() as u32);
@@ -135,9 +140,9 @@ fn position(span: Span) -> (u32, u32) {
 /// positions.
 pub(super) fn structural(
     graph: &Graph,
-    data: View<'_>,
+    data: OrderView<'_>,
     arcs: &[Node],
-    paths: &Paths,
+    paths: &ReferencePaths,
 ) -> Option<Vec<u32>> {
     if data.structs.len() > MAXIMUM_LITERALS {
         return None;

@@ -2,8 +2,8 @@
 
 use pravo_diag::Span;
 
-use super::iteration::Ranks;
-use super::view::{ArcIndex, DynamicArcs, View};
+use super::iteration::LabelRanks;
+use super::view::{ArcIndex, DynamicArcs, OrderView};
 use super::{insertion, provenance};
 use crate::graph::{Graph, InfoId, StructInfo, spans};
 use crate::intern::Label;
@@ -41,7 +41,7 @@ impl Declarations {
 /// literal that embeds references takes the position of the last.
 pub(super) fn of_literals(
     graph: &Graph,
-    data: View<'_>,
+    data: OrderView<'_>,
     arcs: &[Node],
     by_label: &ArcIndex,
     computed: &DynamicArcs,
@@ -114,13 +114,13 @@ pub(super) fn of_literals(
 /// field, direct conjuncts come first.
 fn field_conjuncts(
     graph: &Graph,
-    data: View<'_>,
+    data: OrderView<'_>,
     arcs: &[Node],
     fields: &Declarations,
     by_label: &ArcIndex,
     computed: &DynamicArcs,
 ) -> Vec<(ExprId, Option<ExprId>)> {
-    let mut inserted = Ranks::default();
+    let mut inserted = LabelRanks::default();
     if !computed.is_empty() {
         insertion::rank(graph, data, computed.clone(), &mut inserted);
     }

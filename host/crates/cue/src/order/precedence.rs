@@ -7,13 +7,13 @@ use crate::graph::Graph;
 use crate::program::Declared;
 
 /// A directed graph over the indices of arcs.
-pub(super) struct Precedence {
+pub(super) struct PrecedenceGraph {
     pub(super) next: Vec<Edges>,
     /// The source that declared an arc last.
     source: Vec<Option<usize>>,
 }
 
-impl Precedence {
+impl PrecedenceGraph {
     pub(super) fn new(count: usize) -> Self {
         Self {
             next: vec![Edges::new(); count],
@@ -55,7 +55,7 @@ pub(super) fn add_sources(
     sources: &[OrderSource],
     by_label: &ArcIndex,
     computed: &mut DynamicArcs,
-    precedence: &mut Precedence,
+    precedence: &mut PrecedenceGraph,
 ) {
     let mut previous: Vec<usize> = Vec::new();
     let mut previous_file = None;
@@ -98,7 +98,7 @@ fn add_source(
     sources: &[OrderSource],
     by_label: &ArcIndex,
     computed: &mut DynamicArcs,
-    (mut previous, precedence): (Vec<usize>, &mut Precedence),
+    (mut previous, precedence): (Vec<usize>, &mut PrecedenceGraph),
 ) -> Vec<usize> {
     let structure = source
         .literal

@@ -1,18 +1,18 @@
 //! Through which references a conjunct reached a node, and whether it is an operand of `&`.
 
-use super::view::View;
+use super::view::OrderView;
 use crate::Node;
 use crate::graph::{ChosenBranch, Followed, Graph, InfoId, NodeData, ReferenceId, StructInfo};
 use crate::program::{Declared, Expr, ExprId, StructId};
 
 /// The operands of `&`.
 #[derive(Default)]
-pub(super) struct Conjunction {
+pub(super) struct ConjunctionOperands {
     literals: Vec<StructId>,
     references: Vec<ExprId>,
 }
 
-impl Conjunction {
+impl ConjunctionOperands {
     pub(super) fn has_literal(&self, literal: StructId) -> bool {
         self.literals.binary_search(&literal).is_ok()
     }
@@ -24,7 +24,11 @@ impl Conjunction {
 
 /// The number of references that led to a conjunct, and the first. The node's own reference is
 /// preferred to that of a pattern or `...T` with the same target.
-pub(super) fn path_to(graph: &Graph, data: &View<'_>, info: InfoId) -> (usize, Option<ExprId>) {
+pub(super) fn path_to(
+    graph: &Graph,
+    data: &OrderView<'_>,
+    info: InfoId,
+) -> (usize, Option<ExprId>) {
     let (count, first) = reference_path(graph, graph.info(info).references, data.followed);
     let is_general = |expr: &ExprId| graph.code().general.contains(expr);
     let origins = data.state.as_ref().map_or(&[][..], |state| &state.origins);
@@ -46,7 +50,7 @@ pub(super) fn path_to(graph: &Graph, data: &View<'_>, info: InfoId) -> (usize, O
 }
 
 /// Whether a reference is written in the node itself.
-fn has_own(graph: &Graph, data: &View<'_>, reference: ExprId) -> bool {
+fn has_own(graph: &Graph, data: &OrderView<'_>, reference: ExprId) -> bool {
     let embeds = |StructInfo { literal, info, .. }: &StructInfo| {
         let structure = graph
             .code()
@@ -124,9 +128,9 @@ pub(super) fn is_ambiguous_disjunct(graph: &Graph, data: &NodeData) -> bool {
 }
 
 /// The operands of `&` among a node's own conjuncts and what is embedded in its literals.
-pub(super) fn operands_of(graph: &Graph, data: &NodeData) -> Conjunction {
+pub(super) fn operands_of(graph: &Graph, data: &NodeData) -> ConjunctionOperands {
     if is_ambiguous_disjunct(graph, data) {
-        return Conjunction::default();
+        return ConjunctionOperands::default();
     }
     let mut open: Vec<ExprId> = data
         .conjuncts
@@ -146,7 +150,7 @@ pub(super) fn operands_of(graph: &Graph, data: &NodeData) -> Conjunction {
         }
     }
     let choice = chosen_branches(graph, data);
-    let mut out = Conjunction::default();
+    let mut out = ConjunctionOperands::default();
     while let Some(expr) = open.pop() {
         let Expr::Unify(operands) = graph.code().expr(expr) else {
             continue;

@@ -3,8 +3,8 @@
 use pravo_diag::Span;
 
 use super::positions;
-use super::provenance::{self, Conjunction};
-use super::view::{ArcIndex, DynamicArcs, View};
+use super::provenance::{self, ConjunctionOperands};
+use super::view::{ArcIndex, DynamicArcs, OrderView};
 use crate::graph::{Conjunct, Flags, Graph, StructInfo, spans};
 use crate::program::{Declared, ExprId, NOWHERE, StructId};
 use crate::{Map, Node};
@@ -28,7 +28,7 @@ pub(super) struct OrderSource {
 /// The distinct sources of a node, sorted by position.
 pub(super) fn of_node(
     graph: &Graph,
-    data: View<'_>,
+    data: OrderView<'_>,
     arcs: &[Node],
     by_label: &ArcIndex,
     computed: &DynamicArcs,
@@ -82,9 +82,9 @@ pub(super) fn of_node(
 /// The data in a node, grouped by the reference that led to it.
 fn of_data(
     graph: &Graph,
-    data: View<'_>,
+    data: OrderView<'_>,
     arcs: &[Node],
-    operands: &Conjunction,
+    operands: &ConjunctionOperands,
 ) -> Vec<OrderSource> {
     let mut by_reference: Map<Option<ExprId>, Vec<usize>> = Map::default();
     for (conjunct, at) in data_conjuncts(graph, data, arcs) {
@@ -116,7 +116,7 @@ fn of_data(
 
 /// The conjuncts of some arcs that are data, each with the index of its arc. The answers to questions
 /// of the arcs themselves come last.
-fn data_conjuncts(graph: &Graph, data: View<'_>, arcs: &[Node]) -> Vec<(Conjunct, usize)> {
+fn data_conjuncts(graph: &Graph, data: OrderView<'_>, arcs: &[Node]) -> Vec<(Conjunct, usize)> {
     let mut given = Vec::new();
     let mut answers = Vec::new();
     for (at, &arc) in arcs.iter().enumerate() {

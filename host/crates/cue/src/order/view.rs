@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::VecDeque;
 
-use super::arrival::Sorter;
+use super::arrival::ArrivalSorter;
 use crate::graph::{Conjunct, Graph, NodeData, StructInfo};
 use crate::intern::Label;
 use crate::program::{Declared, ExprId};
@@ -11,25 +11,25 @@ use crate::{Map, Node};
 
 /// A node to be ordered.
 #[derive(Clone, Copy)]
-pub(super) struct View<'n> {
+pub(super) struct OrderView<'n> {
     pub data: &'n NodeData,
     /// How many leading references of each conjunct's path were followed by structure sharing, and
     /// are skipped.
     pub followed: usize,
-    pub sorter: Option<&'n Sorter<'n>>,
+    pub sorter: Option<&'n ArrivalSorter<'n>>,
 }
 
-impl View<'_> {
+impl OrderView<'_> {
     /// Calls `order` with the view of a node.
     pub fn with<T>(
         graph: &Graph,
         node: Node,
         followed: usize,
-        order: impl FnOnce(View<'_>) -> T,
+        order: impl FnOnce(OrderView<'_>) -> T,
     ) -> T {
-        let sorter = Sorter::of(graph, node);
+        let sorter = ArrivalSorter::of(graph, node);
         let sorted = sorter.as_ref().map(|sorter| sorter.node(node));
-        order(View {
+        order(OrderView {
             data: sorted.as_ref().unwrap_or(graph.node(node)),
             followed,
             sorter: sorter.as_ref(),
@@ -46,7 +46,7 @@ impl View<'_> {
     }
 }
 
-impl std::ops::Deref for View<'_> {
+impl std::ops::Deref for OrderView<'_> {
     type Target = NodeData;
 
     fn deref(&self) -> &NodeData {

@@ -7,7 +7,7 @@ use super::{
 use crate::intern::Label;
 
 /// How many expressions are looked at before the answer is that it may be.
-const LOOK: usize = 1_000;
+const MOST_VISITED: usize = 1_000;
 
 impl Code {
     /// Whether an expression, or one inside of it, may stand for a field of this label by naming
@@ -17,7 +17,7 @@ impl Code {
         let mut looked = 0;
         while let Some(expr) = stack.pop() {
             looked += 1;
-            if looked > LOOK {
+            if looked > MOST_VISITED {
                 return true;
             }
             match self.expr(expr) {

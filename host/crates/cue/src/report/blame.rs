@@ -9,7 +9,7 @@ use crate::graph::{
 use crate::rules::ALIASES;
 
 /// How many nodes are searched for the origin of a cycle.
-const LOOK_BELOW: u32 = 1_000;
+const MOST_SEARCHED_NODES: u32 = 1_000;
 
 /// The node at which a structural cycle is reported: where its reference is written, looking
 /// through aliases and operands.
@@ -62,7 +62,7 @@ fn is_within(graph: &Graph, node: Node, around: Node) -> bool {
 /// A structural cycle of a reference, at or below a node.
 fn cycle_below(graph: &Graph, node: Node, span: Span) -> Option<Node> {
     let mut stack = vec![node];
-    for _ in 0..LOOK_BELOW {
+    for _ in 0..MOST_SEARCHED_NODES {
         let node = graph.deref(stack.pop()?);
         let data = graph.node(node);
         let own = graph

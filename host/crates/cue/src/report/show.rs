@@ -6,7 +6,7 @@ use crate::graph::{Culprit, Term, paths};
 use crate::program::{Declared, Element, Expr, ExprId, ListId, StructId};
 
 /// How many fields or elements a message lists.
-const SMALL: usize = 6;
+const MOST_LISTED_MEMBERS: usize = 6;
 
 impl Report<'_> {
     /// An expression for a message, or what kinds it has.
@@ -38,7 +38,7 @@ impl Report<'_> {
     /// An expression that has no value, for a message: references, operators and literals as they
     /// are written, anything else as `_`.
     pub(crate) fn source_text(&self, expr: ExprId) -> String {
-        self.source_text_within(expr, SMALL)
+        self.source_text_within(expr, MOST_LISTED_MEMBERS)
     }
 
     fn source_text_within(&self, expr: ExprId, depth_left: usize) -> String {
@@ -88,16 +88,16 @@ impl Report<'_> {
         };
         let fields: Vec<String> = declarations
             .iter()
-            .take(SMALL + 1)
+            .take(MOST_LISTED_MEMBERS + 1)
             .map(field)
             .collect::<Option<_>>()?;
-        (fields.len() <= SMALL).then(|| format!("{{{}}}", fields.join(",")))
+        (fields.len() <= MOST_LISTED_MEMBERS).then(|| format!("{{{}}}", fields.join(",")))
     }
 
     /// A small list literal for a message.
     fn elements_text(&self, list: ListId) -> Option<String> {
         let elements = self.graph.code().list(list)?;
-        if self.tracer.is_active() || elements.len() > SMALL {
+        if self.tracer.is_active() || elements.len() > MOST_LISTED_MEMBERS {
             return None;
         }
         let element = |element: &Element| match element {

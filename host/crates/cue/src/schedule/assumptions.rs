@@ -4,7 +4,7 @@ use super::risk::{self, Risk};
 use super::rivals::Rivals;
 use super::sealing::{self, Work};
 use super::state::Schedule;
-use super::weakest_links::{Cycle, Link};
+use super::weakest_links::{Cycle, WeakestLink};
 use crate::graph::{Flags, Graph, Reader, TaskCode, Wait, versions};
 use crate::intern::Label;
 use crate::{Map, Node, Set};
@@ -101,7 +101,7 @@ impl Schedule {
             let is_through_host = cycle
                 .links
                 .iter()
-                .any(|link| matches!(link, Link::Release(_)));
+                .any(|link| matches!(link, WeakestLink::Release(_)));
             for (node, task) in cycle.members.iter().filter(|_| is_broken) {
                 if let Some(task) = task {
                     if !is_through_host {
@@ -119,21 +119,23 @@ impl Schedule {
         has_assumed
     }
 
-    fn assume(&mut self, graph: &mut Graph, link: &Link) -> bool {
+    fn assume(&mut self, graph: &mut Graph, link: &WeakestLink) -> bool {
         let assumptions = &mut self.assumptions;
         match *link {
-            Link::Draft(node, ref readers) => assumptions.add_draft(graph, node, readers),
-            Link::Release(node) => {
+            WeakestLink::Draft(node, ref readers) => assumptions.add_draft(graph, node, readers),
+            WeakestLink::Release(node) => {
                 self.retry(graph, node);
                 let node = versions::canonical(graph, node);
                 graph.finality.released.insert(node)
             }
-            Link::Absent(node, label) => assumptions.absent.insert((graph.deref(node), label)),
-            Link::Valid(node) => assumptions.valid.insert(node),
-            Link::OwnTasks(node) if graph.is_choosing(node) => {
+            WeakestLink::Absent(node, label) => {
+                assumptions.absent.insert((graph.deref(node), label))
+            }
+            WeakestLink::Valid(node) => assumptions.valid.insert(node),
+            WeakestLink::OwnTasks(node) if graph.is_choosing(node) => {
                 assumptions.early_choices.insert(node)
             }
-            Link::OwnTasks(node) => graph.set_once(node, Flags::FROZEN),
+            WeakestLink::OwnTasks(node) => graph.set_once(node, Flags::FROZEN),
         }
     }
 

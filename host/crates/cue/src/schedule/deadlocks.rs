@@ -27,7 +27,7 @@ enum Awaited {
 
 /// What a search knows of a node.
 #[derive(Clone, Copy)]
-enum Visit {
+enum VisitState {
     /// Its component is not complete; it has this position among the open nodes.
     Open(usize),
     /// It waits for an answer, directly or not.
@@ -37,13 +37,13 @@ enum Visit {
 }
 
 /// What a search for deadlocks works on. It evaluates nothing: it sets flags and queues one node.
-struct Deadlocks<'s> {
+struct DeadlockSearch<'s> {
     graph: &'s mut Graph,
     schedule: &'s mut Schedule,
     questions: &'s mut Questions,
 }
 
-impl Deadlocks<'_> {
+impl DeadlockSearch<'_> {
     /// Breaks one deadlock. Returns whether there was one.
     pub(super) fn break_one(&mut self) -> bool {
         let mut visits = Map::default();
@@ -81,11 +81,11 @@ impl Deadlocks<'_> {
 
     /// Breaks the first deadlock that a node leads to. This is the path-based algorithm for
     /// strongly connected components, which completes a component only after all that it leads to.
-    fn release_from(&mut self, start: Node, visits: &mut Map<Node, Visit>) -> bool {
+    fn release_from(&mut self, start: Node, visits: &mut Map<Node, VisitState>) -> bool {
         let mut open = vec![start];
         let mut roots = vec![0];
         let mut path = vec![(0, waiting_on(self.graph, start).into_iter())];
-        visits.insert(start, Visit::Open(0));
+        visits.insert(start, VisitState::Open(0));
         while let Some((position, edges)) = path.last_mut() {
             self.graph.count_visits(1);
             let visit = match edges.next() {
@@ -94,11 +94,11 @@ impl Deadlocks<'_> {
                         path.push((open.len(), waiting_on(self.graph, next).into_iter()));
                         roots.push(open.len());
                         open.push(next);
-                        Visit::Open(open.len() - 1)
+                        VisitState::Open(open.len() - 1)
                     })
                 }
                 Some(Awaited::Answer(question)) if self.questions.is_open(question) => {
-                    Visit::NeedsAnswer
+                    VisitState::NeedsAnswer
                 }
                 Some(_) => continue,
                 None => {
@@ -107,19 +107,19 @@ impl Deadlocks<'_> {
                             self.schedule.parked.candidates.extend(open);
                             return true;
                         }
-                        visits.extend(open.drain(root..).map(|node| (node, Visit::Exhausted)));
+                        visits.extend(open.drain(root..).map(|node| (node, VisitState::Exhausted)));
                     }
                     path.pop();
                     continue;
                 }
             };
             match visit {
-                Visit::Open(earlier) => {
+                VisitState::Open(earlier) => {
                     roots.truncate(roots.partition_point(|root| *root <= earlier))
                 }
-                Visit::Exhausted => {}
-                Visit::NeedsAnswer => {
-                    visits.extend(open.into_iter().map(|node| (node, Visit::NeedsAnswer)));
+                VisitState::Exhausted => {}
+                VisitState::NeedsAnswer => {
+                    visits.extend(open.into_iter().map(|node| (node, VisitState::NeedsAnswer)));
                     return false;
                 }
             }
@@ -327,7 +327,7 @@ impl Schedule {
         while let Some(node) = self.progressed.pop_first() {
             self.wake_ready(graph, questions, node);
         }
-        let mut search = Deadlocks {
+        let mut search = DeadlockSearch {
             graph,
             schedule: self,
             questions,

@@ -5,7 +5,7 @@ use crate::{Map, Node, Set};
 
 /// What the search for deadlocks keeps between two calls.
 #[derive(Debug, Default)]
-pub(super) struct Parked {
+pub(super) struct ParkedNodes {
     /// Nodes that were parked or woken in vain since the last search, oldest first.
     pub(super) fresh: Vec<Node>,
     /// The fresh nodes as a set. Their older entries in `candidates` are skipped, so a node that
@@ -22,7 +22,7 @@ pub(super) struct Parked {
     pub(super) changed: bool,
 }
 
-impl Parked {
+impl ParkedNodes {
     /// Notes that a node is parked, for the first time or again.
     pub fn add(&mut self, node: Node) {
         self.clock += 1;

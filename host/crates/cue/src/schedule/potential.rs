@@ -150,7 +150,7 @@ impl Outline {
     }
 
     fn search(graph: &Graph, value: &Potential, lists_members: bool) -> Self {
-        let mut search = Search {
+        let mut search = OutlineSearch {
             graph,
             lists_members,
             steps: 0,
@@ -177,7 +177,7 @@ impl Outline {
     }
 }
 
-struct Search<'g> {
+struct OutlineSearch<'g> {
     graph: &'g Graph,
     lists_members: bool,
     steps: usize,
@@ -186,7 +186,7 @@ struct Search<'g> {
     unsealed: Vec<Node>,
 }
 
-impl Search<'_> {
+impl OutlineSearch<'_> {
     fn outline(&mut self, value: &Potential) -> Outline {
         let mut outline = Outline {
             kinds: Kinds::TOP,

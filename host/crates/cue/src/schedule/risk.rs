@@ -37,7 +37,7 @@ pub(crate) enum Risk {
 
 /// What a reader needs to know about the end of a path.
 #[derive(Clone, Copy)]
-enum Need {
+enum ReaderNeed {
     Value(Node),
     Members(Node),
     Presence,
@@ -45,7 +45,7 @@ enum Need {
 
 /// How much of a path some code spells out. See [`Risk::Likely`].
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-struct Match {
+struct PathMatch {
     prefix: usize,
     is_named: bool,
 }
@@ -54,10 +54,10 @@ pub(super) fn of(graph: &Graph, wait: Wait, blocker: &Blocker) -> Risk {
     let Blocker { holder, path, work } = blocker;
     let need = match wait {
         Wait::Sealed(node) if graph.has_structure(node) && !graph.is_choosing(node) => {
-            Need::Members(node)
+            ReaderNeed::Members(node)
         }
-        Wait::Sealed(node) => Need::Value(node),
-        _ => Need::Presence,
+        Wait::Sealed(node) => ReaderNeed::Value(node),
+        _ => ReaderNeed::Presence,
     };
     let task = match *work {
         Work::Task(Task::Conjunct(_) | Task::List(_)) if wait.node() == Some(*holder) => {
@@ -75,7 +75,8 @@ pub(super) fn of(graph: &Graph, wait: Wait, blocker: &Blocker) -> Risk {
                 .state(*holder)
                 .into_iter()
                 .flat_map(|own| &own.disjunctions);
-            let declares = all.any(|one| find(graph, &Potential::of(*one), path, need).is_some());
+            let declares =
+                all.any(|one| closest_match(graph, &Potential::of(*one), path, need).is_some());
             return if declares {
                 Risk::Certain
             } else {
@@ -83,19 +84,20 @@ pub(super) fn of(graph: &Graph, wait: Wait, blocker: &Blocker) -> Risk {
             };
         }
     };
-    let Some(Match { prefix, is_named }) = find(graph, &output(graph, *holder, task), path, need)
+    let Some(PathMatch { prefix, is_named }) =
+        closest_match(graph, &output(graph, *holder, task), path, need)
     else {
         return Risk::Unrelated;
     };
     let input = graph.finality.wait_of(*holder, task).and_then(Wait::node);
     let reads_elsewhere = input.is_some_and(|input| !graph.is_at_or_below(input, *holder));
     // `for name, _ in services {services: (name): …}` mostly repeats the labels that it has read.
-    let is_own_input = matches!(need, Need::Members(node) if input == Some(node));
+    let is_own_input = matches!(need, ReaderNeed::Members(node) if input == Some(node));
     if !is_named && (is_own_input || prefix == 0 && !path.is_empty() && !reads_elsewhere) {
         return Risk::Coincidence;
     }
     // A rule for a struct with an embedded choice mostly sets the fields that all variants share.
-    if matches!(need, Need::Value(node) if graph.has_structure(node)) {
+    if matches!(need, ReaderNeed::Value(node) if graph.has_structure(node)) {
         return Risk::Likely {
             reads_elsewhere,
             prefix: 0,
@@ -136,15 +138,20 @@ fn output(graph: &Graph, node: Node, task: Task) -> Potential {
 }
 
 /// The closest match of a value with a path, unless it cannot change what is needed there.
-fn find(graph: &Graph, value: &Potential, path: &[Label], need: Need) -> Option<Match> {
+fn closest_match(
+    graph: &Graph,
+    value: &Potential,
+    path: &[Label],
+    need: ReaderNeed,
+) -> Option<PathMatch> {
     let outline = Outline::of_code(graph, value);
     let Some((first, rest)) = path.split_first() else {
         let is_named = match need {
-            Need::Members(node) => adds_members(graph, &outline, node)?,
-            Need::Value(node) if !outline.kinds.intersects(graph.kinds(node)) => return None,
-            Need::Value(_) | Need::Presence => true,
+            ReaderNeed::Members(node) => adds_members(graph, &outline, node)?,
+            ReaderNeed::Value(node) if !outline.kinds.intersects(graph.kinds(node)) => return None,
+            ReaderNeed::Value(_) | ReaderNeed::Presence => true,
         };
-        return Some(Match {
+        return Some(PathMatch {
             prefix: 0,
             is_named,
         });
@@ -154,16 +161,16 @@ fn find(graph: &Graph, value: &Potential, path: &[Label], need: Need) -> Option<
             let is_exempt =
                 matches!(member.key, Key::Label(label) if graph.exempt_fields.contains(&label));
             let may_hide = outline.is_opaque || is_exempt && !member.is_constraint;
-            return may_hide.then(Match::default);
+            return may_hide.then(PathMatch::default);
         }
-        if member.is_constraint && rest.is_empty() && matches!(need, Need::Presence) {
+        if member.is_constraint && rest.is_empty() && matches!(need, ReaderNeed::Presence) {
             return None;
         }
         let below = stacker::maybe_grow(64 * 1024, 1024 * 1024, || {
-            find(graph, &member.value, rest, need)
+            closest_match(graph, &member.value, rest, need)
         })?;
         let is_spelled = matches!(member.key, Key::Label(_));
-        Some(Match {
+        Some(PathMatch {
             prefix: if is_spelled { below.prefix + 1 } else { 0 },
             is_named: below.is_named && (is_spelled || !rest.is_empty()),
         })

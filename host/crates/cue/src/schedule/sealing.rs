@@ -37,7 +37,7 @@ pub(crate) fn is_sealed(graph: &Graph, node: Node) -> bool {
 
 #[inline(never)]
 fn is_blocked(graph: &Graph, node: Node) -> bool {
-    !graph.is_released(node) && Search::new(graph, &mut |_| true).above(node, Path::new(), 0)
+    !graph.is_released(node) && BlockerSearch::new(graph, &mut |_| true).above(node, Path::new(), 0)
 }
 
 /// Whether a node is sealed, and so are the nodes that it refers to.
@@ -55,7 +55,7 @@ pub(super) fn any_blocker(
     wait: Wait,
     mut visit: impl FnMut(Blocker) -> bool,
 ) -> bool {
-    let mut search = Search::new(graph, &mut visit);
+    let mut search = BlockerSearch::new(graph, &mut visit);
     match wait {
         Wait::Sealed(node) => search.above(node, Path::new(), 0) || search.sources(node, &[]),
         Wait::Field(node, label) => {
@@ -108,14 +108,14 @@ fn open_parent(graph: &Graph, node: Node) -> Option<Node> {
     })
 }
 
-struct Search<'s> {
+struct BlockerSearch<'s> {
     graph: &'s Graph,
     visit: &'s mut dyn FnMut(Blocker) -> bool,
     /// References can form a cycle.
     followed: Set<Node>,
 }
 
-impl<'s> Search<'s> {
+impl<'s> BlockerSearch<'s> {
     fn new(graph: &'s Graph, visit: &'s mut dyn FnMut(Blocker) -> bool) -> Self {
         let followed = Set::default();
         Self {

@@ -12,7 +12,7 @@ use crate::{Map, Node, QuestionId};
 const MOST_OWNERS: usize = 32;
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-enum Vertex {
+enum DependencyVertex {
     /// A hosted node.
     Owner(Node),
     /// A node without its fields.
@@ -23,12 +23,12 @@ enum Vertex {
     Lists(Node),
 }
 
-struct Search<'s> {
+struct DependencySearch<'s> {
     graph: &'s Graph,
     tracer: &'s Tracer,
     questions: &'s Questions,
     first_questions: Map<Node, QuestionId>,
-    found: Map<Vertex, SetId>,
+    found: Map<DependencyVertex, SetId>,
 }
 
 /// See [`Start::sources`](crate::graph::timeline::Start::sources).
@@ -42,7 +42,7 @@ pub(crate) fn of_questions(graph: &Graph, tracer: &Tracer, questions: &Questions
     for (id, owner) in owners() {
         first_questions.entry(owner).or_insert(id);
     }
-    let mut search = Search {
+    let mut search = DependencySearch {
         graph,
         tracer,
         questions,
@@ -50,18 +50,18 @@ pub(crate) fn of_questions(graph: &Graph, tracer: &Tracer, questions: &Questions
         found: Map::default(),
     };
     owners()
-        .map(|(_, owner)| search.sources(Vertex::Owner(owner)))
+        .map(|(_, owner)| search.sources(DependencyVertex::Owner(owner)))
         .collect()
 }
 
-impl Search<'_> {
-    fn sources(&mut self, vertex: Vertex) -> SetId {
+impl DependencySearch<'_> {
+    fn sources(&mut self, vertex: DependencyVertex) -> SetId {
         if let Some(known) = self.found.get(&vertex) {
             return *known;
         }
         let timeline = &self.graph.timeline;
         let mut all = SetId::default();
-        if let Vertex::Owner(owner) = vertex
+        if let DependencyVertex::Owner(owner) = vertex
             && let Some(question) = self.first_questions.get(&owner)
         {
             all = timeline.source(*question);
@@ -80,10 +80,10 @@ impl Search<'_> {
         all
     }
 
-    fn edges(&self, vertex: Vertex) -> Vec<Vertex> {
+    fn edges(&self, vertex: DependencyVertex) -> Vec<DependencyVertex> {
         let graph = self.graph;
         let arcs = |node| graph.node(node).arcs.iter().map(|arc| graph.deref(*arc));
-        let around = |node| graph.ancestors(node).nth(1).map(Vertex::Lists);
+        let around = |node| graph.ancestors(node).nth(1).map(DependencyVertex::Lists);
         let members = |node| {
             let is_member = |arc: &Node| {
                 let label = graph.node(*arc).label;
@@ -92,35 +92,35 @@ impl Search<'_> {
             arcs(node)
                 .filter(is_member)
                 .map(|arc| self.whole(arc))
-                .chain([Vertex::Value(node)])
+                .chain([DependencyVertex::Value(node)])
         };
         match vertex {
-            Vertex::Owner(node) => members(node).chain(around(node)).collect(),
-            Vertex::Tree(node) => members(node).collect(),
-            Vertex::Value(node) => self.inputs(node),
-            Vertex::Lists(node) => arcs(node)
+            DependencyVertex::Owner(node) => members(node).chain(around(node)).collect(),
+            DependencyVertex::Tree(node) => members(node).collect(),
+            DependencyVertex::Value(node) => self.inputs(node),
+            DependencyVertex::Lists(node) => arcs(node)
                 .filter(|arc| graph.has(*arc, Flags::REFERENCE))
-                .map(Vertex::Tree)
+                .map(DependencyVertex::Tree)
                 .chain(around(node))
                 .collect(),
         }
     }
 
-    fn whole(&self, node: Node) -> Vertex {
+    fn whole(&self, node: Node) -> DependencyVertex {
         match self.graph.state(node).and_then(|state| state.owner) {
             Some(owner) if self.graph.has(node, Flags::HOSTED) => {
-                Vertex::Owner(self.graph.deref(owner))
+                DependencyVertex::Owner(self.graph.deref(owner))
             }
-            _ => Vertex::Tree(node),
+            _ => DependencyVertex::Tree(node),
         }
     }
 
     /// What a node has read, waits for or points at.
-    fn inputs(&self, node: Node) -> Vec<Vertex> {
+    fn inputs(&self, node: Node) -> Vec<DependencyVertex> {
         let graph = self.graph;
         let traces = &self.tracer.traces;
         let data = self.graph.node(node);
-        let owner = |node| Vertex::Owner(graph.deref(node));
+        let owner = |node| DependencyVertex::Owner(graph.deref(node));
         let read = traces.node_difference(
             traces.get(data.trace).owners,
             NodeSet::default(),
@@ -132,7 +132,9 @@ impl Search<'_> {
         };
         inputs.extend(state.waits.iter().filter_map(|wait| match *wait {
             Wait::Answer(question) => Some(owner(self.questions.get(question)?.owner)),
-            Wait::Settled(other) | Wait::Field(other, _) => Some(Vertex::Value(graph.deref(other))),
+            Wait::Settled(other) | Wait::Field(other, _) => {
+                Some(DependencyVertex::Value(graph.deref(other)))
+            }
             // A computed label could change any node, but seldom does.
             Wait::Sealed(_) => None,
         }));

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::assumptions::Assumptions;
 use super::clocks::Clocks;
-use super::parked::Parked;
+use super::parked::ParkedNodes;
 use crate::graph::{BottomId, Conjunct, FrameId, InfoId, MAP_ENTRY};
 use crate::program::ExprId;
 use crate::{Node, Set};
@@ -19,7 +19,7 @@ pub(crate) struct Schedule {
     pub(super) queue: Vec<Node>,
     /// Nodes that the caller wants; taken when the queue is empty.
     pub(super) wanted: Vec<Node>,
-    pub(super) parked: Parked,
+    pub(super) parked: ParkedNodes,
     /// Parked nodes that have finished some work, which may have ended the waits of others.
     pub progressed: BTreeSet<Node>,
     /// How many nodes are on the call stack.
@@ -31,14 +31,14 @@ pub(crate) struct Schedule {
     /// The choices that a question about a hosted node in one of their variants has waited for.
     pub hosting_choices: Set<Node>,
     /// Fields that were taken as absent although they could still be added.
-    assumed: Vec<Assumed>,
+    assumed: Vec<AssumedAbsence>,
     /// Bounds whose operand waits for the node that they bound.
     pub(super) postponed: Vec<(Node, Conjunct)>,
 }
 
 /// A comparison with bottom that assumed a field to be absent.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Assumed {
+pub(crate) struct AssumedAbsence {
     pub at: Node,
     pub operand: ExprId,
     pub env: FrameId,
@@ -54,7 +54,7 @@ impl Schedule {
         env: FrameId,
         bottom: BottomId,
     ) {
-        self.assumed.push(Assumed {
+        self.assumed.push(AssumedAbsence {
             at,
             operand,
             env,
@@ -86,7 +86,7 @@ impl Schedule {
         std::mem::replace(&mut self.running, info)
     }
 
-    pub(crate) fn take_assumed(&mut self) -> Vec<Assumed> {
+    pub(crate) fn take_assumed(&mut self) -> Vec<AssumedAbsence> {
         std::mem::take(&mut self.assumed)
     }
 

@@ -10,7 +10,7 @@ use crate::hosting::Questions;
 use crate::{Node, QuestionId, Set};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Vertex {
+pub(super) enum WaitVertex {
     Wait(Wait),
     /// The tasks of a node that run the same code. A loop can make thousands.
     Tasks(Node, TaskCode),
@@ -22,7 +22,7 @@ pub(super) enum Vertex {
     Running,
 }
 
-impl Vertex {
+impl WaitVertex {
     pub fn reader(self) -> Option<Reader> {
         match self {
             Self::Wait(Wait::Settled(node)) => Some((node, None)),
@@ -32,7 +32,7 @@ impl Vertex {
     }
 }
 
-pub(super) enum Edge {
+pub(super) enum WaitEdge {
     Needs,
     Blocked(Blocker),
 }
@@ -60,11 +60,11 @@ pub(crate) struct WaitGraph<'e> {
     /// The node on the call stack whose tasks have all had their turn.
     stalled: Option<Node>,
     /// In the order in which they were found.
-    vertices: Vec<Vertex>,
-    known: Set<Vertex>,
+    vertices: Vec<WaitVertex>,
+    known: Set<WaitVertex>,
     explored: usize,
     /// Those of one vertex are adjacent.
-    pub(super) edges: Vec<(Vertex, Vertex, Edge)>,
+    pub(super) edges: Vec<(WaitVertex, WaitVertex, WaitEdge)>,
     /// The nodes that can go on by themselves, each with the wait that has ended.
     pub runnable: Vec<(Node, Option<Wait>)>,
 }
@@ -105,7 +105,7 @@ impl<'e> WaitGraph<'e> {
         self.stalled = Some(node);
         tasks
             .into_iter()
-            .for_each(|code| self.add(Vertex::Tasks(node, code)));
+            .for_each(|code| self.add(WaitVertex::Tasks(node, code)));
         self.explore();
         self
     }
@@ -114,9 +114,9 @@ impl<'e> WaitGraph<'e> {
     pub fn add_needs(&mut self, mut needs: impl FnMut(QuestionId) -> Vec<Wait>) {
         let mut next = 0;
         while let Some(&vertex) = self.vertices.get(next) {
-            if let Vertex::Wait(Wait::Answer(question)) = vertex {
+            if let WaitVertex::Wait(Wait::Answer(question)) = vertex {
                 for wait in needs(question) {
-                    self.connect(vertex, self.unless_ended(wait), Edge::Needs);
+                    self.connect(vertex, self.unless_ended(wait), WaitEdge::Needs);
                 }
                 self.explore();
             }
@@ -126,7 +126,7 @@ impl<'e> WaitGraph<'e> {
 
     pub fn open_questions(&self) -> impl Iterator<Item = QuestionId> {
         self.vertices.iter().filter_map(|vertex| match vertex {
-            Vertex::Wait(Wait::Answer(question)) => Some(*question),
+            WaitVertex::Wait(Wait::Answer(question)) => Some(*question),
             _ => None,
         })
     }
@@ -136,14 +136,14 @@ impl<'e> WaitGraph<'e> {
         self.vertices.iter().filter_map(|at| Some(at.reader()?.0))
     }
 
-    fn add(&mut self, vertex: Vertex) {
+    fn add(&mut self, vertex: WaitVertex) {
         if self.known.insert(vertex) {
             self.vertices.push(vertex);
         }
     }
 
     /// Returns whether there is a target.
-    fn connect(&mut self, from: Vertex, to: Option<Vertex>, edge: Edge) -> bool {
+    fn connect(&mut self, from: WaitVertex, to: Option<WaitVertex>, edge: WaitEdge) -> bool {
         let Some(to) = to else { return false };
         self.add(to);
         if self.extent == Extent::Parts {
@@ -156,28 +156,29 @@ impl<'e> WaitGraph<'e> {
         while let Some(&vertex) = self.vertices.get(self.explored) {
             self.explored += 1;
             match vertex {
-                Vertex::Wait(Wait::Settled(node)) => self.add_node(vertex, node),
-                Vertex::Wait(wait) => self.add_blockers(vertex, wait),
-                Vertex::Tasks(node, code) => self.add_tasks(vertex, node, code),
-                Vertex::OwnTasks(node) => self.add_own_tasks(vertex, node),
-                Vertex::Search(_, reader, wait) => self.add_search(vertex, reader, wait),
-                Vertex::Running => {}
+                WaitVertex::Wait(Wait::Settled(node)) => self.add_node(vertex, node),
+                WaitVertex::Wait(wait) => self.add_blockers(vertex, wait),
+                WaitVertex::Tasks(node, code) => self.add_tasks(vertex, node, code),
+                WaitVertex::OwnTasks(node) => self.add_own_tasks(vertex, node),
+                WaitVertex::Search(_, reader, wait) => self.add_search(vertex, reader, wait),
+                WaitVertex::Running => {}
             }
         }
     }
 
-    fn unless_ended(&self, wait: Wait) -> Option<Vertex> {
+    fn unless_ended(&self, wait: Wait) -> Option<WaitVertex> {
         // A scalar does not end the wait of a reader that needs the fields too.
         let Wait::Settled(node) = wait else {
             let has_ended = self.schedule.has_ended(self.graph, self.questions, wait);
-            return (!has_ended).then_some(Vertex::Wait(wait));
+            return (!has_ended).then_some(WaitVertex::Wait(wait));
         };
         let node = self.graph.deref(node);
-        (self.graph.node(node).phase != Phase::Settled).then_some(Vertex::Wait(Wait::Settled(node)))
+        (self.graph.node(node).phase != Phase::Settled)
+            .then_some(WaitVertex::Wait(Wait::Settled(node)))
     }
 
     /// Like [`Self::unless_ended`], for a reader that may be content with a draft.
-    fn awaited_by(&self, reader: Reader, wait: Wait) -> Option<Vertex> {
+    fn awaited_by(&self, reader: Reader, wait: Wait) -> Option<WaitVertex> {
         let draft = match wait {
             Wait::Field(node, _) if self.graph.is_choosing(node) => node,
             Wait::Settled(node) => self.graph.deref(node),
@@ -192,10 +193,10 @@ impl<'e> WaitGraph<'e> {
     }
 
     /// Adds the edges for one wait of a reader. Returns whether it still waits.
-    fn add_wait(&mut self, from: Vertex, reader: Reader, wait: Wait) -> bool {
+    fn add_wait(&mut self, from: WaitVertex, reader: Reader, wait: Wait) -> bool {
         let target = self.awaited_by(reader, wait);
         if self.extent != Extent::Parts || target.is_none() {
-            return self.connect(from, target, Edge::Needs);
+            return self.connect(from, target, WaitEdge::Needs);
         }
         let finality = &self.graph.finality;
         let only = [wait];
@@ -207,20 +208,20 @@ impl<'e> WaitGraph<'e> {
             let target = self.awaited_by(reader, *part).map(|target| {
                 match finality.searches.get(&(reader, *part)) {
                     Some((node, _)) if !self.schedule.assumptions.valid.contains(node) => {
-                        Vertex::Search(*node, reader, *part)
+                        WaitVertex::Search(*node, reader, *part)
                     }
                     _ => target,
                 }
             });
-            self.connect(from, target, Edge::Needs);
+            self.connect(from, target, WaitEdge::Needs);
         }
         true
     }
 
-    fn add_search(&mut self, from: Vertex, reader: Reader, wait: Wait) {
+    fn add_search(&mut self, from: WaitVertex, reader: Reader, wait: Wait) {
         let search = self.graph.finality.searches.get(&(reader, wait));
         for part in search.into_iter().flat_map(|(_, parts)| parts) {
-            self.connect(from, self.awaited_by(reader, *part), Edge::Needs);
+            self.connect(from, self.awaited_by(reader, *part), WaitEdge::Needs);
         }
     }
 
@@ -228,15 +229,15 @@ impl<'e> WaitGraph<'e> {
         self.graph.has(node, Flags::ON_STACK) && self.stalled != Some(node)
     }
 
-    fn add_node(&mut self, from: Vertex, node: Node) {
+    fn add_node(&mut self, from: WaitVertex, node: Node) {
         let graph = self.graph;
         let state = self.graph.state(node);
         let waits = state.map_or(&[][..], |state| &state.waits);
         let tasks = state.map_or(&[][..], |state| &state.tasks);
         let mut is_waiting = self.connect(
             from,
-            self.is_running(node).then_some(Vertex::Running),
-            Edge::Needs,
+            self.is_running(node).then_some(WaitVertex::Running),
+            WaitEdge::Needs,
         );
         if self.extent != Extent::Parts || tasks.is_empty() || graph.sole_question(node).is_some() {
             for wait in waits {
@@ -246,7 +247,7 @@ impl<'e> WaitGraph<'e> {
             && (graph.is_choosing(node)
                 || graph.is_struct(node) && waits.contains(&Wait::Settled(node)))
         {
-            is_waiting = self.connect(from, Some(Vertex::OwnTasks(node)), Edge::Needs);
+            is_waiting = self.connect(from, Some(WaitVertex::OwnTasks(node)), WaitEdge::Needs);
         } else {
             for task in tasks {
                 is_waiting |= self.add_task(from, node, *task);
@@ -262,19 +263,19 @@ impl<'e> WaitGraph<'e> {
         }
     }
 
-    fn add_runnable(&mut self, from: Vertex, node: Node) {
+    fn add_runnable(&mut self, from: WaitVertex, node: Node) {
         let wait = self.graph.state(node).and_then(|state| state.waits.last());
         self.runnable.push((node, wait.copied()));
-        self.connect(from, Some(Vertex::Running), Edge::Needs);
+        self.connect(from, Some(WaitVertex::Running), WaitEdge::Needs);
     }
 
-    fn add_seal(&mut self, from: Vertex, node: Node) {
+    fn add_seal(&mut self, from: WaitVertex, node: Node) {
         if !self.schedule.assumptions.is_draft(self.graph, node) {
-            self.connect(from, self.unless_ended(Wait::Sealed(node)), Edge::Needs);
+            self.connect(from, self.unless_ended(Wait::Sealed(node)), WaitEdge::Needs);
         }
     }
 
-    fn add_own_tasks(&mut self, from: Vertex, holder: Node) {
+    fn add_own_tasks(&mut self, from: WaitVertex, holder: Node) {
         let graph = self.graph;
         for task in graph.tasks_near(holder, &[]) {
             let blocker = Blocker {
@@ -284,8 +285,8 @@ impl<'e> WaitGraph<'e> {
             };
             self.connect(
                 from,
-                Some(Vertex::Tasks(holder, task.code())),
-                Edge::Blocked(blocker),
+                Some(WaitVertex::Tasks(holder, task.code())),
+                WaitEdge::Blocked(blocker),
             );
         }
         if !graph.is_choosing(holder) {
@@ -293,7 +294,7 @@ impl<'e> WaitGraph<'e> {
         }
     }
 
-    fn add_tasks(&mut self, from: Vertex, node: Node, code: TaskCode) {
+    fn add_tasks(&mut self, from: WaitVertex, node: Node, code: TaskCode) {
         let is_due = self.schedule.assumptions.first.contains_key(&node);
         if is_due || !self.graph.has(node, Flags::PARKED | Flags::ON_STACK) {
             self.add_runnable(from, node);
@@ -307,17 +308,17 @@ impl<'e> WaitGraph<'e> {
             if !self.add_task(from, node, task) {
                 let is_running = self.graph.has(node, Flags::ON_STACK);
                 let next = if is_running {
-                    Some(Vertex::Running)
+                    Some(WaitVertex::Running)
                 } else {
                     self.unless_ended(Wait::Settled(node))
                 };
-                self.connect(from, next, Edge::Needs);
+                self.connect(from, next, WaitEdge::Needs);
             }
         }
     }
 
     /// Returns whether the task waits.
-    fn add_task(&mut self, from: Vertex, node: Node, task: Task) -> bool {
+    fn add_task(&mut self, from: WaitVertex, node: Node, task: Task) -> bool {
         let finality = &self.graph.finality;
         let is_running = self.is_running(node) && finality.running.contains(&(node, task));
         let Some(wait) = finality.wait_of(node, task).filter(|_| !is_running) else {
@@ -330,23 +331,27 @@ impl<'e> WaitGraph<'e> {
         is_waiting
     }
 
-    fn add_blockers(&mut self, from: Vertex, wait: Wait) {
+    fn add_blockers(&mut self, from: WaitVertex, wait: Wait) {
         // A field that is there belongs to a variant, which has to be chosen first.
         if let Wait::Field(node, label) = wait
             && self.graph.field(node, label).is_some()
         {
-            self.connect(from, self.unless_ended(Wait::Settled(node)), Edge::Needs);
+            self.connect(
+                from,
+                self.unless_ended(Wait::Settled(node)),
+                WaitEdge::Needs,
+            );
         }
         sealing::any_blocker(self.graph, wait, |blocker| {
             let to = match blocker.work {
                 Work::Task(task) | Work::NearbyTask(task) => {
-                    Some(Vertex::Tasks(blocker.holder, task.code()))
+                    Some(WaitVertex::Tasks(blocker.holder, task.code()))
                 }
                 Work::Expansion | Work::Disjunction => {
                     self.unless_ended(Wait::Settled(blocker.holder))
                 }
             };
-            self.connect(from, to, Edge::Blocked(blocker));
+            self.connect(from, to, WaitEdge::Blocked(blocker));
             false
         });
     }

@@ -33,8 +33,8 @@ pub(crate) fn predict(graph: &Graph, questions: &Questions) -> Map<(Node, Task),
     for (id, question) in questions.iter() {
         by_owner.entry(question.owner).or_default().push(id);
     }
-    let waits = Waits::of(graph, questions);
-    let mut simulation = Simulation {
+    let waits = AnswerWaits::of(graph, questions);
+    let mut simulation = WakeSimulation {
         graph,
         waits: &waits,
         announced: Set::default(),
@@ -67,7 +67,7 @@ fn waiters(graph: &Graph, node: Node) -> &[Node] {
 
 /// All that waits for an answer, directly or not.
 #[derive(Default)]
-struct Waits {
+struct AnswerWaits {
     by_node: Map<Node, SmallVec<[Wait; 2]>>,
     /// The position of each wait among those of its node.
     positions: Map<Waiter, usize>,
@@ -77,7 +77,7 @@ struct Waits {
     blockers: Map<Waiter, usize>,
 }
 
-impl Waits {
+impl AnswerWaits {
     fn of(graph: &Graph, questions: &Questions) -> Self {
         let mut all = Self::default();
         let mut open = Vec::from_iter(questions.iter().flat_map(|(_, question)| &question.waiters));
@@ -141,7 +141,7 @@ impl Waits {
 }
 
 #[derive(Default)]
-struct Progress {
+struct NodeProgress {
     /// Whether one of its waits has ended since it last ran.
     is_ready: bool,
     is_queued: bool,
@@ -152,12 +152,12 @@ struct Progress {
     ended: BTreeSet<usize>,
 }
 
-struct Simulation<'s> {
+struct WakeSimulation<'s> {
     graph: &'s Graph,
-    waits: &'s Waits,
+    waits: &'s AnswerWaits,
     /// The nodes whose waiters know that they can go on. Telling them once keeps the cost linear.
     announced: Set<Node>,
-    nodes: Map<Node, Progress>,
+    nodes: Map<Node, NodeProgress>,
     /// How many blockers of each wait have finished.
     unblocked: Map<Waiter, usize>,
     queue: Vec<Node>,
@@ -167,7 +167,7 @@ struct Simulation<'s> {
     ends: Map<Waiter, Wake>,
 }
 
-impl Simulation<'_> {
+impl WakeSimulation<'_> {
     fn run(&mut self, questions: &Questions, answers: &[QuestionId]) {
         (self.nodes, self.unblocked) = Default::default();
         self.wake.source = answers[0].0;
@@ -190,7 +190,7 @@ impl Simulation<'_> {
         }
     }
 
-    fn progress(&mut self, node: Node) -> &mut Progress {
+    fn progress(&mut self, node: Node) -> &mut NodeProgress {
         self.nodes.entry(node).or_default()
     }
 

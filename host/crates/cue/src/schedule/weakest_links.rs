@@ -4,7 +4,7 @@ use petgraph::algo::kosaraju_scc;
 use petgraph::graph::DiGraph;
 
 use super::risk::{self, Risk};
-use super::wait_graph::{Edge, Vertex, WaitGraph};
+use super::wait_graph::{WaitEdge, WaitGraph, WaitVertex};
 use crate::graph::{Flags, Reader, Wait};
 use crate::intern::Label;
 use crate::{Map, Node, Set};
@@ -13,11 +13,11 @@ use crate::{Map, Node, Set};
 pub(crate) struct Cycle {
     pub(super) members: Vec<Reader>,
     /// Empty if no edge can be cut.
-    pub(super) links: Vec<Link>,
+    pub(super) links: Vec<WeakestLink>,
 }
 
 /// An assumption that ends a wait.
-pub(super) enum Link {
+pub(super) enum WeakestLink {
     Draft(Node, Vec<Reader>),
     /// The host needs the node, so it settles for good. The loop in
     /// `for zone in zones.names {(zone): …}` blocks the data source that it waits for.
@@ -29,7 +29,7 @@ pub(super) enum Link {
     OwnTasks(Node),
 }
 
-type Edges<T> = Vec<(Vertex, Vertex, T)>;
+type Edges<T> = Vec<(WaitVertex, WaitVertex, T)>;
 
 impl WaitGraph<'_> {
     /// In each cycle, cuts all edges of the lowest risk. If every member still waits for another,
@@ -60,33 +60,38 @@ impl WaitGraph<'_> {
             let best = free.iter().map(|at| self.doubt(*at)).min();
             free.retain(|at| lowest == Risk::Unrelated || Some(self.doubt(*at)) == best);
             cycles.push(Cycle {
-                members: vertices.into_iter().filter_map(Vertex::reader).collect(),
+                members: vertices
+                    .into_iter()
+                    .filter_map(WaitVertex::reader)
+                    .collect(),
                 links: self.links(&free, &edges, lowest),
             });
         }
         cycles
     }
 
-    fn with_risks(&self, edges: Edges<&Edge>) -> Edges<Risk> {
+    fn with_risks(&self, edges: Edges<&WaitEdge>) -> Edges<Risk> {
         // In a cycle of plain values, such as `c: *{n: d} | {n: 1}, d: c.n + 1`, an error is to be
         // expected.
         let may_skip_errors = edges.iter().any(|(from, ..)| match from {
-            Vertex::Wait(Wait::Settled(node)) => {
+            WaitVertex::Wait(Wait::Settled(node)) => {
                 let mut tasks = self.graph.tasks_near(*node, &[]);
                 self.schedule.hosting_choices.contains(node)
                     || tasks.any(|task| task.is_declaration())
             }
-            other => matches!(other, Vertex::Tasks(..)),
+            other => matches!(other, WaitVertex::Tasks(..)),
         });
-        let risk = |from, edge: &Edge| match (from, edge) {
-            (Vertex::Wait(wait), Edge::Blocked(blocker)) => risk::of(self.graph, wait, blocker),
-            (Vertex::OwnTasks(node), Edge::Blocked(_)) if self.graph.is_choosing(node) => {
+        let risk = |from, edge: &WaitEdge| match (from, edge) {
+            (WaitVertex::Wait(wait), WaitEdge::Blocked(blocker)) => {
+                risk::of(self.graph, wait, blocker)
+            }
+            (WaitVertex::OwnTasks(node), WaitEdge::Blocked(_)) if self.graph.is_choosing(node) => {
                 Risk::EarlyChoice
             }
-            (Vertex::OwnTasks(node), Edge::Blocked(blocker)) => {
+            (WaitVertex::OwnTasks(node), WaitEdge::Blocked(blocker)) => {
                 risk::of(self.graph, Wait::Sealed(node), blocker)
             }
-            (Vertex::Search(..), _) if may_skip_errors => Risk::HiddenError,
+            (WaitVertex::Search(..), _) if may_skip_errors => Risk::HiddenError,
             _ => Risk::Certain,
         };
         Vec::from_iter(
@@ -99,8 +104,8 @@ impl WaitGraph<'_> {
     /// Orders links of equal risk. A default, an empty map and an absent field are there to be
     /// filled, so in `for k, v in overrides {(k): v}, if web.size > 1 {(name): …}` the loop goes
     /// first.
-    fn doubt(&self, vertex: Vertex) -> u8 {
-        let Vertex::Wait(Wait::Sealed(node)) = vertex else {
+    fn doubt(&self, vertex: WaitVertex) -> u8 {
+        let WaitVertex::Wait(Wait::Sealed(node)) = vertex else {
             return 3;
         };
         let graph = self.graph;
@@ -114,14 +119,14 @@ impl WaitGraph<'_> {
         }
     }
 
-    fn links(&self, free: &[Vertex], edges: &Edges<Risk>, cut: Risk) -> Vec<Link> {
-        let mut waiters: Map<Vertex, Vec<Vertex>> = Map::default();
+    fn links(&self, free: &[WaitVertex], edges: &Edges<Risk>, cut: Risk) -> Vec<WeakestLink> {
+        let mut waiters: Map<WaitVertex, Vec<WaitVertex>> = Map::default();
         let mut contested = Set::default();
         for (from, to, risk) in edges {
             if *risk > cut {
                 waiters.entry(*to).or_default().push(*from);
             }
-            if let (Vertex::Wait(Wait::Field(..)), Vertex::Tasks(..)) = (from, to)
+            if let (WaitVertex::Wait(Wait::Field(..)), WaitVertex::Tasks(..)) = (from, to)
                 && *risk > Risk::Unrelated
             {
                 contested.insert(*from);
@@ -129,16 +134,16 @@ impl WaitGraph<'_> {
         }
         let waiters_of = |vertex| waiters.get(&vertex).into_iter().flatten().copied();
         let seal = |node| {
-            let own = Vertex::Wait(Wait::Settled(node));
+            let own = WaitVertex::Wait(Wait::Settled(node));
             let mut direct = Vec::from_iter(waiters_of(own));
-            let needs_seal = |other: Vertex| other != own && other.reader().is_some();
+            let needs_seal = |other: WaitVertex| other != own && other.reader().is_some();
             if direct
                 .iter()
-                .any(|other| matches!(other, Vertex::Wait(Wait::Answer(_))))
+                .any(|other| matches!(other, WaitVertex::Wait(Wait::Answer(_))))
                 || self.schedule.assumptions.is_draft(self.graph, node)
-                    && waiters_of(Vertex::Wait(Wait::Sealed(node))).any(needs_seal)
+                    && waiters_of(WaitVertex::Wait(Wait::Sealed(node))).any(needs_seal)
             {
-                return Link::Release(node);
+                return WeakestLink::Release(node);
             }
             // Of `if s.kind == "db" {s: …}` and `if s.name == "x" {s: kind: "db"}`, only the second
             // may see the default variant.
@@ -149,13 +154,13 @@ impl WaitGraph<'_> {
             let all = indirect
                 .flat_map(|other| waiters_of(*other))
                 .chain(direct.iter().copied());
-            Link::Draft(node, all.filter_map(Vertex::reader).collect())
+            WeakestLink::Draft(node, all.filter_map(WaitVertex::reader).collect())
         };
-        let link = |vertex: &Vertex| match *vertex {
-            Vertex::Wait(Wait::Sealed(node)) => Some(seal(node)),
-            Vertex::Wait(Wait::Field(node, label)) => Some(Link::Absent(node, label)),
-            Vertex::Search(node, ..) => Some(Link::Valid(node)),
-            Vertex::OwnTasks(node) => Some(Link::OwnTasks(node)),
+        let link = |vertex: &WaitVertex| match *vertex {
+            WaitVertex::Wait(Wait::Sealed(node)) => Some(seal(node)),
+            WaitVertex::Wait(Wait::Field(node, label)) => Some(WeakestLink::Absent(node, label)),
+            WaitVertex::Search(node, ..) => Some(WeakestLink::Valid(node)),
+            WaitVertex::OwnTasks(node) => Some(WeakestLink::OwnTasks(node)),
             _ => None,
         };
         free.iter().filter_map(link).collect()

@@ -8,7 +8,9 @@ use std::sync::Arc;
 
 use pravo_diag::Span;
 
-use super::paths::{STEP, below, first_name, is_in_definition, members, own_name, written_label};
+use super::paths::{
+    STEP, below, default_package_name, first_name, is_in_definition, members, written_label,
+};
 use super::predeclared::is_predeclared;
 use crate::syntax::ast::*;
 use crate::syntax::literal;
@@ -33,7 +35,7 @@ pub(crate) enum Resolution {
 }
 
 /// How many references are followed, one leading to the next.
-const FOLLOWED: usize = 64;
+const MOST_FOLLOWED_REFERENCES: usize = 64;
 
 /// The names that a struct declares, and its path if it has one.
 #[derive(Default)]
@@ -44,7 +46,7 @@ struct NameScope {
 
 /// The meanings of all names.
 #[derive(Default)]
-pub(crate) struct Names {
+pub(crate) struct ResolvedNames {
     meanings: HashMap<Span, Resolution>,
     /// Every name that is used as a field, a reference or a selector.
     pub used: HashSet<String>,
@@ -59,14 +61,14 @@ pub(crate) struct Names {
     /// label instead.
     labels: HashMap<Span, String>,
     /// Names that are declared in scopes without a path.
-    loose: HashSet<String>,
+    pathless_names: HashSet<String>,
     /// The paths of structs with patterns, which add to the values of fields.
     patterned: HashSet<Arc<str>>,
     /// Undeclared names, in order of first use.
     undeclared: Vec<String>,
 }
 
-impl Names {
+impl ResolvedNames {
     /// Looks at all files of a package.
     pub fn of(files: &[File]) -> Self {
         let mut names = Self::default();
@@ -84,7 +86,7 @@ impl Names {
             names.path = Some("".into());
             for spec in file.imports() {
                 let path = literal::plain_string(&spec.path.text).unwrap_or_default();
-                let own = own_name(&path).to_owned();
+                let own = default_package_name(&path).to_owned();
                 let local = spec.name.as_ref().map_or(own, |name| name.name.clone());
                 scope.insert(local.clone(), Resolution::Import(path, local));
             }
@@ -116,7 +118,7 @@ impl Names {
     /// The path that remains after following fields that are plain references.
     pub fn shared(&self, path: &Arc<str>) -> Arc<str> {
         let mut path = Arc::clone(path);
-        for _ in 0..FOLLOWED {
+        for _ in 0..MOST_FOLLOWED_REFERENCES {
             let followed = path
                 .match_indices(STEP)
                 .skip(1)
@@ -159,19 +161,19 @@ impl Names {
         });
         inside
             .map(|(_, label)| label.to_owned())
-            .chain(self.loose.iter().cloned())
+            .chain(self.pathless_names.iter().cloned())
             .collect()
     }
 
     /// Looks at something that is part of a value, with a path or without one.
-    fn at(&mut self, path: Option<Arc<str>>, look: impl FnOnce(&mut Self)) {
+    fn with_path(&mut self, path: Option<Arc<str>>, look: impl FnOnce(&mut Self)) {
         let around = std::mem::replace(&mut self.path, path);
         look(self);
         self.path = around;
     }
 
     fn push(&mut self, names: HashMap<String, Resolution>) {
-        self.loose.extend(names.keys().cloned());
+        self.pathless_names.extend(names.keys().cloned());
         self.scopes.push(NameScope { names, path: None });
     }
 
@@ -204,7 +206,7 @@ impl Names {
             }
         }
         if self.path.is_none() {
-            self.loose.extend(scope.keys().cloned());
+            self.pathless_names.extend(scope.keys().cloned());
         }
         self.scopes.push(NameScope {
             names: scope,
@@ -216,7 +218,7 @@ impl Names {
                 Declaration::Field(_) | Declaration::Embedding(_) => self.path.clone(),
                 _ => None,
             };
-            self.at(path, |names| names.declaration(declaration));
+            self.with_path(path, |names| names.declaration(declaration));
         }
         self.scopes.pop();
     }
@@ -280,7 +282,7 @@ impl Names {
             .clone()
             .zip(written_label(&field.label))
             .map(|(path, label)| below(&path, &label));
-        self.at(path.clone(), |names| names.expression(&field.value));
+        self.with_path(path.clone(), |names| names.expression(&field.value));
         self.scopes.pop();
         if let Some(path) = path {
             let referred = self.referred(&field.value);
@@ -341,7 +343,7 @@ impl Names {
         } else {
             None
         };
-        self.at(path, |names| names.parts(expression));
+        self.with_path(path, |names| names.parts(expression));
     }
 
     fn parts(&mut self, expression: &Expression) {
@@ -464,7 +466,7 @@ pub(crate) fn is_complete(file: &File) -> bool {
 
 /// The free names of a file, in order of first use.
 pub(crate) fn undeclared(file: File) -> Vec<String> {
-    Names::of(&[file]).undeclared
+    ResolvedNames::of(&[file]).undeclared
 }
 
 fn declare_label(label: &Label, scope: &mut HashMap<String, Resolution>) {

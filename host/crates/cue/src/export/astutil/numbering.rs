@@ -4,29 +4,29 @@ use std::collections::{HashMap, HashSet};
 
 use pravo_diag::Span;
 
-use super::names::{Names, Resolution};
-use super::unique::Suffixes;
+use super::names::{Resolution, ResolvedNames};
+use super::unique::SuffixGenerator;
 use super::visit::{self, Visitor};
 use crate::syntax::ast::{File, Identifier};
 
 /// Gives every `let` of a file a name of its own. The first one with a name keeps it.
 pub(crate) fn number_lets(file: &mut File) {
-    let names = Names::of(std::slice::from_ref(file));
+    let names = ResolvedNames::of(std::slice::from_ref(file));
     let mut numbering = Numbering {
         names,
         given: HashMap::new(),
         taken: HashSet::new(),
-        suffixes: Suffixes::default(),
+        suffixes: SuffixGenerator::default(),
     };
     visit::declarations(&mut file.declarations, &mut numbering);
 }
 
 struct Numbering {
-    names: Names,
+    names: ResolvedNames,
     /// The new names, by the spans of the lets.
     given: HashMap<Span, String>,
     taken: HashSet<String>,
-    suffixes: Suffixes,
+    suffixes: SuffixGenerator,
 }
 
 impl Numbering {

@@ -92,7 +92,7 @@ pub(crate) fn written_label(label: &Label) -> Option<String> {
 }
 
 /// The name that an import path gives to its package.
-pub(crate) fn own_name(path: &str) -> &str {
+pub(crate) fn default_package_name(path: &str) -> &str {
     let last = path.rsplit(['/', ':']).next().unwrap_or(path);
     last.split('@').next().unwrap_or(last)
 }

@@ -4,11 +4,11 @@
 //! sequential; later ones are drawn from a growing range by PCG-DXSM with a fixed seed.
 
 /// Where numbers are drawn from.
-pub(crate) struct Suffixes {
+pub(crate) struct SuffixGenerator {
     state: u128,
 }
 
-impl Default for Suffixes {
+impl Default for SuffixGenerator {
     fn default() -> Self {
         Self {
             state: (123 << 64) | 456,
@@ -22,7 +22,7 @@ const IN_ORDER: u32 = 4;
 /// How many digits a number may have; long before that, one is free.
 const MAXIMUM_DIGITS: u32 = 14;
 
-impl Suffixes {
+impl SuffixGenerator {
     /// The first unused name that is derived from `base`.
     pub fn name(&mut self, base: &str, is_free: impl Fn(&str) -> bool) -> String {
         let in_order = std::iter::once(base.to_owned())
@@ -89,17 +89,17 @@ impl Suffixes {
 mod tests {
     use std::collections::HashSet;
 
-    use super::Suffixes;
+    use super::SuffixGenerator;
 
     #[test]
     fn names_have_the_numbers_of_cue() {
-        let (mut suffixes, mut used) = (Suffixes::default(), HashSet::new());
+        let (mut suffixes, mut used) = (SuffixGenerator::default(), HashSet::new());
         for expected in ["X", "X_1", "X_2", "X_3", "X_4", "X_A", "X_9", "X_D"] {
             let name = suffixes.name("X", |name| !used.contains(name));
             assert_eq!(name, expected);
             used.insert(name);
         }
-        let mut suffixes = Suffixes::default();
+        let mut suffixes = SuffixGenerator::default();
         for expected in ["b_9", "b_B", "b_6", "b_0"] {
             assert_eq!(suffixes.number("b", |_| true), expected);
         }

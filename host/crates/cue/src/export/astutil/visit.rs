@@ -18,11 +18,11 @@ pub(crate) trait Visitor {
 pub(crate) fn declarations(all: &mut [Declaration], visit: &mut dyn Visitor) {
     visit.enter(all);
     all.iter_mut()
-        .for_each(|declaration| one(declaration, visit));
+        .for_each(|declaration| visit_declaration(declaration, visit));
     visit.leave();
 }
 
-fn one(declaration: &mut Declaration, visit: &mut dyn Visitor) {
+fn visit_declaration(declaration: &mut Declaration, visit: &mut dyn Visitor) {
     match declaration {
         Declaration::Field(field) => {
             match &mut field.label {

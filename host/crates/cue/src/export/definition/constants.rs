@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap};
 
-use super::writer::Writer;
+use super::writer::DefinitionWriter;
 use crate::compile::{LoadedPackage, Loader, build};
 use crate::export::astutil::build;
 use crate::export::tree::Content;
@@ -25,10 +25,10 @@ impl Loader for NoImports {
     }
 }
 
-impl Writer {
+impl DefinitionWriter {
     /// The unification of constant expressions. A literal that equals the result keeps its
     /// spelling.
-    pub(super) fn unified(&mut self, parts: &[&Expression]) -> Expression {
+    pub(super) fn fold_constants(&mut self, parts: &[&Expression]) -> Expression {
         if let [Expression::Identifier(name)] = parts
             && name.name != "rune"
         {
@@ -45,13 +45,16 @@ impl Writer {
             .iter()
             .map(|part| format!("({})", format_expression(part, "", Format::default())))
             .collect();
-        match (computed(&text.join(" & ")), literal) {
+        match (evaluate_constant(&text.join(" & ")), literal) {
             (Some(constant), Some(literal)) if constant.is_scalar => {
                 Expression::Literal(Box::new(build::literal(literal.kind, &literal.text)))
             }
             (Some(constant), _) => constant.value,
             (None, _) => {
-                let written = parts.iter().map(|part| self.raw(part)).collect();
+                let written = parts
+                    .iter()
+                    .map(|part| self.copy_expression(part))
+                    .collect();
                 build::chain(BinaryOperator::Unification, written)
             }
         }
@@ -66,7 +69,7 @@ struct FoldedConstant {
 
 /// Evaluates the text of an expression in a small session of its own. Returns `None` if the text
 /// does not compile, exceeds the limits, or gives an incomplete error.
-fn computed(text: &str) -> Option<FoldedConstant> {
+fn evaluate_constant(text: &str) -> Option<FoldedConstant> {
     let mut sources = SourceMap::new();
     let file = sources.add("value", format!("value: {text}\n"));
     let parsed = parse_file(&sources, file, &Options::default());

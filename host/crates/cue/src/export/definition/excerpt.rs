@@ -21,7 +21,7 @@ pub(super) struct Excerpt {
     /// What is being written, the innermost last.
     pub open_fields: Vec<OpenField>,
     /// External fields, in order of first reference.
-    pub external: Vec<External>,
+    pub external: Vec<ExternalField>,
     /// Whether references are only counted so far.
     pub is_counting: bool,
     /// The number of enclosing operators and calls. Nothing is inlined into their operands.
@@ -29,7 +29,7 @@ pub(super) struct Excerpt {
     /// The number of enclosing definitions.
     pub definitions: usize,
     /// Whether a reference could not be expressed.
-    pub is_lost: bool,
+    pub has_lost_reference: bool,
 }
 
 /// A field that is being written.
@@ -42,7 +42,7 @@ pub(super) struct OpenField {
 }
 
 /// A field outside that is referred to.
-pub(super) struct External {
+pub(super) struct ExternalField {
     pub path: Arc<str>,
     pub uses: usize,
     /// The name of the `let` that holds it.
@@ -74,7 +74,7 @@ impl Excerpt {
             .files
             .iter()
             .flat_map(File::body)
-            .flat_map(member)
+            .flat_map(flatten_declaration)
             .collect();
         for label in path.split(STEP).skip(1) {
             let fields = around.iter().filter_map(|declaration| {
@@ -125,7 +125,7 @@ pub(super) fn is_below(path: &str, outer: &str) -> bool {
 }
 
 /// A declaration, with embeddings flattened.
-fn member(declaration: &Declaration) -> Vec<&Declaration> {
+fn flatten_declaration(declaration: &Declaration) -> Vec<&Declaration> {
     match declaration {
         Declaration::Embedding(embedding) => members(&embedding.value),
         other => vec![other],
@@ -135,7 +135,11 @@ fn member(declaration: &Declaration) -> Vec<&Declaration> {
 /// The declarations in the structs that an expression unifies.
 fn members(expression: &Expression) -> Vec<&Declaration> {
     match expression {
-        Expression::Struct(node) => node.declarations.iter().flat_map(member).collect(),
+        Expression::Struct(node) => node
+            .declarations
+            .iter()
+            .flat_map(flatten_declaration)
+            .collect(),
         Expression::Parenthesised(node) => members(&node.inner),
         Expression::Alias(node) => members(&node.value),
         Expression::Binary(node) if node.operator == BinaryOperator::Unification => {

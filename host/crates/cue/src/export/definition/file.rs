@@ -1,8 +1,8 @@
 //! Assembles the file: package clause, imports and body.
 
 use super::excerpt::WHOLE;
-use super::writer::Writer;
-use crate::export::astutil::names::Names;
+use super::writer::DefinitionWriter;
+use crate::export::astutil::names::ResolvedNames;
 use crate::export::astutil::{build, paths};
 use crate::export::cue;
 use crate::export::tree::{Content, Openness, Tree};
@@ -12,9 +12,9 @@ use crate::syntax::{Format, any_version, format_made};
 /// The files of a package as one; `tree` is what the package evaluates to. With `bare`, the package
 /// clause is left out.
 pub fn definition(files: &[File], tree: &Tree, bare: bool) -> String {
-    let mut writer = Writer {
-        names: Names::of(files),
-        ..Writer::default()
+    let mut writer = DefinitionWriter {
+        names: ResolvedNames::of(files),
+        ..DefinitionWriter::default()
     };
     let body = stacker::maybe_grow(256 * 1024, 4 << 20, || writer.files(files, tree));
     let mut file = writer.file(files, tree, body, Vec::new());
@@ -140,11 +140,11 @@ pub(super) fn structs(files: &[File]) -> Vec<Expression> {
     files.iter().map(structure).collect()
 }
 
-impl Writer {
+impl DefinitionWriter {
     fn files(&mut self, files: &[File], tree: &Tree) -> Expression {
         let structs = structs(files);
         let parts: Vec<&Expression> = structs.iter().collect();
-        self.merged(&parts, Some(tree))
+        self.merge_expressions(&parts, Some(tree))
     }
 
     /// A file of imports, a body and trailing declarations.
@@ -201,7 +201,8 @@ impl Writer {
             return None;
         }
         let spec = |(path, local): &(String, String)| {
-            let name = (paths::own_name(path) != local).then(|| build::identifier(local));
+            let name =
+                (paths::default_package_name(path) != local).then(|| build::identifier(local));
             let path = build::literal(
                 LiteralKind::String,
                 &crate::syntax::literal::Form::STRING.quote(path),

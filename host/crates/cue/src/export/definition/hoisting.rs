@@ -8,11 +8,11 @@ use std::sync::Arc;
 
 use pravo_diag::{SourceMap, Span};
 
-use super::excerpt::{Excerpt, External, OpenField, WHOLE, is_below};
+use super::excerpt::{Excerpt, ExternalField, OpenField, WHOLE, is_below};
 use super::file::{structs, text};
-use super::writer::Writer;
+use super::writer::DefinitionWriter;
 use crate::export::astutil::build;
-use crate::export::astutil::names::{self, Names};
+use crate::export::astutil::names::{self, ResolvedNames};
 use crate::export::astutil::paths::{self, STEP};
 use crate::export::cue;
 use crate::export::tree::{Content, Openness, Tree};
@@ -38,7 +38,7 @@ fn scalar(value: &Tree) -> Option<Expression> {
     read_expression(&mut SourceMap::new(), "value", &cue::literal(found)).ok()
 }
 
-impl Writer {
+impl DefinitionWriter {
     /// The replacement for an external reference, or `None` for other expressions.
     pub(super) fn external(&mut self, expression: &Expression) -> Option<Expression> {
         let current = self.excerpt.as_ref()?.open_fields.last()?;
@@ -51,7 +51,7 @@ impl Writer {
         if written.is_none()
             && let Some(excerpt) = &mut self.excerpt
         {
-            excerpt.is_lost = true;
+            excerpt.has_lost_reference = true;
         }
         Some(written.unwrap_or_else(|| build::name("_")))
     }
@@ -83,7 +83,7 @@ impl Writer {
                 .iter_mut()
                 .find(|other| other.path == *path)
             else {
-                excerpt.external.push(External {
+                excerpt.external.push(ExternalField {
                     path: Arc::clone(path),
                     uses: 1,
                     name: None,
@@ -109,7 +109,7 @@ impl Writer {
 
     /// A reference into a hoisted `let`.
     fn hoisted(&mut self, outermost: usize, path: &str) -> Option<Expression> {
-        let External {
+        let ExternalField {
             path: outer, name, ..
         } = self.excerpt.as_ref()?.external.get(outermost)?;
         let outer = Arc::clone(outer);
@@ -120,7 +120,7 @@ impl Writer {
                 .next()
                 .unwrap_or("")
                 .trim_start_matches(['_', '#']);
-            self.unused(&if label.starts_with('"') {
+            self.unused_name(&if label.starts_with('"') {
                 "X".to_owned()
             } else {
                 label.to_uppercase()
@@ -154,7 +154,7 @@ impl Writer {
             name,
             hidden: self.names.further_inside(path),
         });
-        let written = self.merged(&values.iter().collect::<Vec<_>>(), Some(&value));
+        let written = self.merge_expressions(&values.iter().collect::<Vec<_>>(), Some(&value));
         self.excerpt.as_mut()?.open_fields.pop();
         // A value alias is not valid outside of a field.
         (!matches!(written, Expression::Alias(_))).then_some(written)
@@ -169,7 +169,7 @@ impl Writer {
     ) -> Option<(Self, Expression, Vec<Span>)> {
         excerpt.definitions = usize::from(is_definition(path, value));
         let mut writer = Self {
-            names: Names::of(files),
+            names: ResolvedNames::of(files),
             excerpt: Some(excerpt),
             ..Self::default()
         };
@@ -232,19 +232,19 @@ pub fn definition_at(files: &[File], tree: Tree, expression: &Expression) -> Opt
         is_counting: true,
         operators: 0,
         definitions: 0,
-        is_lost: false,
+        has_lost_reference: false,
     };
     let value = excerpt.value(&path)?.clone();
     // A first pass counts uses, which decide between inlining and hoisting.
-    let (counted, ..) = Writer::excerpt(files, excerpt, &path, &value)?;
+    let (counted, ..) = DefinitionWriter::excerpt(files, excerpt, &path, &value)?;
     let excerpt = Excerpt {
         is_counting: false,
         ..counted.excerpt?
     };
-    let (mut writer, body, lets) = Writer::excerpt(files, excerpt, &path, &value)?;
+    let (mut writer, body, lets) = DefinitionWriter::excerpt(files, excerpt, &path, &value)?;
     let mut behind = writer.hoisted_lets()?;
     behind.extend(writer.close_lets(&lets));
-    if writer.excerpt.as_ref()?.is_lost {
+    if writer.excerpt.as_ref()?.has_lost_reference {
         return None;
     }
     let file = writer.file(files, &value, body, behind);

@@ -1,9 +1,9 @@
 //! The source text that is printed for an incomplete value.
 
 use super::file::embedded;
-use super::writer::Writer;
+use super::writer::DefinitionWriter;
 use crate::export::astutil::build;
-use crate::export::astutil::names::Names;
+use crate::export::astutil::names::ResolvedNames;
 use crate::syntax::ast::*;
 use crate::syntax::{Format, any_version, format_made};
 
@@ -39,17 +39,17 @@ pub(crate) fn shown<T: AsRef<str>>(texts: &[T], depth: usize) -> String {
         experiments: Default::default(),
         comments: Comments::default(),
     };
-    let mut writer = Writer {
-        names: Names::of(std::slice::from_ref(&file)),
-        is_shown: true,
+    let mut writer = DefinitionWriter {
+        names: ResolvedNames::of(std::slice::from_ref(&file)),
+        shows_incomplete: true,
         depth: depth + 1,
-        ..Writer::default()
+        ..DefinitionWriter::default()
     };
     let mut operands: Vec<&Expression> = file.declarations.iter().filter_map(embedded).collect();
     operands.sort_by_key(|operand| writer.rank(operand));
     let written = operands
         .into_iter()
-        .map(|operand| writer.raw(operand))
+        .map(|operand| writer.copy_expression(operand))
         .collect();
     file.declarations = vec![build::embedding(build::chain(
         BinaryOperator::Unification,

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use pravo_diag::{FileId, Span};
 
 use crate::export::astutil::build;
-use crate::export::astutil::unique::Suffixes;
+use crate::export::astutil::unique::SuffixGenerator;
 use crate::export::astutil::visit::{self, Visitor};
 use crate::syntax::ast::*;
 
@@ -24,7 +24,7 @@ impl LinkId {
 }
 
 /// What is known of a field that has a path.
-enum Link {
+enum FieldLink {
     /// It was written before anything referred to it: whatever comes next finds it.
     Written(LinkId),
     /// References to it that were written before it.
@@ -36,17 +36,17 @@ enum Link {
 /// Links references to fields in the output. Both carry ids in their spans.
 #[derive(Default)]
 pub(super) struct Links {
-    fields: HashMap<Arc<str>, Link>,
-    meant: HashMap<LinkId, LinkId>,
+    fields: HashMap<Arc<str>, FieldLink>,
+    target_fields: HashMap<LinkId, LinkId>,
     last: u32,
 }
 
 /// A span that encodes an id.
-fn place(id: LinkId) -> Span {
+fn span_of_link(id: LinkId) -> Span {
     Span::new(FileId(u32::MAX - id.0), 0, 0)
 }
 
-fn number(span: Span) -> LinkId {
+fn link_of_span(span: Span) -> LinkId {
     LinkId(u32::MAX - span.file.0)
 }
 
@@ -62,15 +62,15 @@ impl Links {
         match self
             .fields
             .entry(path)
-            .or_insert_with(|| Link::Waiting(Vec::new()))
+            .or_insert_with(|| FieldLink::Waiting(Vec::new()))
         {
-            Link::Written(field) => {
-                self.meant.insert(reference, *field);
+            FieldLink::Written(field) => {
+                self.target_fields.insert(reference, *field);
             }
-            Link::Waiting(references) => references.push(reference),
-            Link::Past => {}
+            FieldLink::Waiting(references) => references.push(reference),
+            FieldLink::Past => {}
         }
-        place(reference)
+        span_of_link(reference)
     }
 
     /// The field at a path was written; its span.
@@ -78,40 +78,40 @@ impl Links {
         let field = self.next();
         match self.fields.remove(&path) {
             None => {
-                self.fields.insert(path, Link::Written(field));
+                self.fields.insert(path, FieldLink::Written(field));
             }
-            Some(Link::Waiting(references)) => {
-                self.meant
+            Some(FieldLink::Waiting(references)) => {
+                self.target_fields
                     .extend(references.into_iter().map(|reference| (reference, field)));
-                self.fields.insert(path, Link::Past);
+                self.fields.insert(path, FieldLink::Past);
             }
             Some(link) => {
                 self.fields.insert(path, link);
             }
         }
-        place(field)
+        span_of_link(field)
     }
 
     /// Gives names to the references that need one. `used` are the names that there are.
     pub fn rename(self, file: &mut File, used: &mut HashSet<String>) {
-        if self.meant.is_empty() {
+        if self.target_fields.is_empty() {
             return;
         }
-        let mut renaming = Renaming {
-            meant: self.meant,
+        let mut renaming = ReferenceRenamer {
+            target_fields: self.target_fields,
             used,
-            suffixes: Suffixes::default(),
+            suffixes: SuffixGenerator::default(),
             scopes: Vec::new(),
             aliases: HashMap::new(),
             lets: Vec::new(),
         };
         visit::declarations(&mut file.declarations, &mut renaming);
-        let Renaming { aliases, lets, .. } = renaming;
+        let ReferenceRenamer { aliases, lets, .. } = renaming;
         build::append(&mut file.declarations, lets);
         if !aliases.is_empty() {
             let is_postfix = file.experiments.postfix_alias;
             file.visit_fields(&mut |field, _| match (
-                aliases.get(&number(field.span)),
+                aliases.get(&link_of_span(field.span)),
                 &mut field.alias,
             ) {
                 (Some(name), Some(alias)) => alias.field = build::identifier(name),
@@ -125,10 +125,10 @@ impl Links {
     }
 }
 
-struct Renaming<'n> {
-    meant: HashMap<LinkId, LinkId>,
+struct ReferenceRenamer<'n> {
+    target_fields: HashMap<LinkId, LinkId>,
     used: &'n mut HashSet<String>,
-    suffixes: Suffixes,
+    suffixes: SuffixGenerator,
     /// The fields of the enclosing structs by label; `LinkId::NONE` for a field whose value has an
     /// alias.
     scopes: Vec<HashMap<String, LinkId>>,
@@ -137,7 +137,7 @@ struct Renaming<'n> {
     lets: Vec<Declaration>,
 }
 
-impl Visitor for Renaming<'_> {
+impl Visitor for ReferenceRenamer<'_> {
     fn enter(&mut self, declarations: &[Declaration]) {
         let mut scope = HashMap::new();
         for declaration in declarations {
@@ -147,7 +147,7 @@ impl Visitor for Renaming<'_> {
                 let number = if matches!(field.value, Expression::Alias(_)) {
                     LinkId::NONE
                 } else {
-                    number(field.span)
+                    link_of_span(field.span)
                 };
                 scope.insert(name.name.clone(), number);
                 // A field has room for only one postfix alias.
@@ -167,7 +167,11 @@ impl Visitor for Renaming<'_> {
     }
 
     fn identifier(&mut self, identifier: &mut Identifier) {
-        let Some(field) = self.meant.get(&number(identifier.span)).copied() else {
+        let Some(field) = self
+            .target_fields
+            .get(&link_of_span(identifier.span))
+            .copied()
+        else {
             return;
         };
         let mut found = self

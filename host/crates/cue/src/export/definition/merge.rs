@@ -4,17 +4,17 @@ use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 
 use super::order;
-use super::writer::Writer;
+use super::writer::DefinitionWriter;
 use crate::Kinds;
 use crate::export::astutil::build;
-use crate::export::astutil::names::{Names, Resolution};
+use crate::export::astutil::names::{Resolution, ResolvedNames};
 use crate::export::tree::{self, Content, Tree};
 use crate::syntax::ast::*;
 use crate::syntax::literal;
 
 /// The conjuncts of one field, by class.
 #[derive(Default)]
-struct Conjuncts<'e> {
+struct FieldConjuncts<'e> {
     /// What has no references in it.
     values: Vec<&'e Expression>,
     /// Embedded values.
@@ -38,23 +38,23 @@ struct MergedField<'e> {
 }
 
 /// The text by which a label is told from others: quoted where a name would mean something else.
-fn key(label: &Label) -> Option<(String, bool)> {
+fn fixed_label(label: &Label) -> Option<(String, bool)> {
     match label {
         Label::Identifier(name) => Some((name.name.clone(), false)),
         Label::Literal(text) => Some((literal::label(&text.text), true)),
-        Label::Alias(alias) => key(&alias.label),
+        Label::Alias(alias) => fixed_label(&alias.label),
         _ => None,
     }
 }
 
 /// Whether a struct cannot be merged with others field by field.
-fn stays_whole(node: &Struct, names: &Names) -> bool {
+fn stays_whole(node: &Struct, names: &ResolvedNames) -> bool {
     let is_named = |alias: &PostfixAlias| names.label(alias.field.span).is_none();
     node.declarations
         .iter()
         .any(|declaration| match declaration {
             Declaration::Field(field) => {
-                key(&field.label).is_none()
+                fixed_label(&field.label).is_none()
                     || matches!(field.label, Label::Alias(_))
                     || field.alias.as_deref().is_some_and(is_named)
             }
@@ -64,19 +64,23 @@ fn stays_whole(node: &Struct, names: &Names) -> bool {
         })
 }
 
-impl Writer {
+impl DefinitionWriter {
     /// Merges expressions into one; `tree` is their evaluated value.
-    pub(super) fn merged(
+    pub(super) fn merge_expressions(
         &mut self,
         expressions: &[&Expression],
         tree: Option<&Tree>,
     ) -> Expression {
         stacker::maybe_grow(128 * 1024, 4 << 20, || {
-            self.merged_inside(expressions, tree)
+            self.merge_expressions_inner(expressions, tree)
         })
     }
 
-    fn merged_inside(&mut self, expressions: &[&Expression], tree: Option<&Tree>) -> Expression {
+    fn merge_expressions_inner(
+        &mut self,
+        expressions: &[&Expression],
+        tree: Option<&Tree>,
+    ) -> Expression {
         self.depth += 1;
         let mut alias = None;
         let mut lets = Vec::new();
@@ -85,7 +89,7 @@ impl Writer {
             let mut expression = *expression;
             if let Expression::Alias(node) = expression {
                 let name = alias
-                    .get_or_insert_with(|| self.unused(&node.name.name))
+                    .get_or_insert_with(|| self.unused_name(&node.name.name))
                     .clone();
                 self.aliases.insert(node.name.span, name);
                 expression = &node.value;
@@ -93,7 +97,7 @@ impl Writer {
             self.open_lets(expression, &mut lets);
             bare.push(expression);
         }
-        let mut parts = Conjuncts::default();
+        let mut parts = FieldConjuncts::default();
         for expression in bare {
             self.add(&mut parts, expression, tree, false);
         }
@@ -113,7 +117,7 @@ impl Writer {
 
     fn add<'e>(
         &mut self,
-        parts: &mut Conjuncts<'e>,
+        parts: &mut FieldConjuncts<'e>,
         expression: &'e Expression,
         tree: Option<&Tree>,
         embedded: bool,
@@ -141,7 +145,7 @@ impl Writer {
             _ => {
                 let closes = self.is_call_of_close(expression);
                 parts.closes |= closes && !embedded;
-                let written = self.raw(expression);
+                let written = self.copy_expression(expression);
                 if embedded {
                     parts.embedded.push(written)
                 } else {
@@ -162,10 +166,15 @@ impl Writer {
         name.name == "close" && self.names.meaning(name).is_none()
     }
 
-    fn add_struct<'e>(&mut self, parts: &mut Conjuncts<'e>, node: &'e Struct, tree: Option<&Tree>) {
+    fn add_struct<'e>(
+        &mut self,
+        parts: &mut FieldConjuncts<'e>,
+        node: &'e Struct,
+        tree: Option<&Tree>,
+    ) {
         for declaration in &node.declarations {
             if let Declaration::Attribute(attribute) = declaration
-                && !self.is_shown
+                && !self.shows_incomplete
                 && !is_of_file(attribute)
                 && !parts
                     .attributes
@@ -184,7 +193,7 @@ impl Writer {
         for declaration in &node.declarations {
             match declaration {
                 Declaration::Field(field) => {
-                    let Some((name, quoted)) = key(&field.label) else {
+                    let Some((name, quoted)) = fixed_label(&field.label) else {
                         continue;
                     };
                     let key = if quoted {
@@ -226,12 +235,12 @@ impl Writer {
 
     fn assemble(
         &mut self,
-        mut parts: Conjuncts<'_>,
+        mut parts: FieldConjuncts<'_>,
         lets: &[pravo_diag::Span],
         tree: Option<&Tree>,
     ) -> Expression {
         if !parts.values.is_empty() {
-            let value = self.unified(&parts.values);
+            let value = self.fold_constants(&parts.values);
             parts.embedded.push(value);
         }
         let mut members: Vec<Declaration> = parts
@@ -331,7 +340,7 @@ impl Writer {
         if is_definition && let Some(excerpt) = &mut self.excerpt {
             excerpt.definitions += 1;
         }
-        let value = self.merged(&values, arc);
+        let value = self.merge_expressions(&values, arc);
         if is_definition && let Some(excerpt) = &mut self.excerpt {
             excerpt.definitions -= 1;
         }
@@ -344,7 +353,7 @@ impl Writer {
             field.span = self.links.write(path.clone());
         }
         field.attributes = distinct_attributes(&merged.declarations);
-        if !self.is_shown {
+        if !self.shows_incomplete {
             field.comments = documentation(&merged.declarations);
         }
         self.collapse(&mut field);
@@ -384,8 +393,8 @@ impl Writer {
                     None
                 };
                 let mut name = build::identifier(label.unwrap_or(&identifier.name));
-                if !self.is_shown
-                    && !self.is_apart
+                if !self.shows_incomplete
+                    && !self.skips_links
                     && let Some(path) = self.names.path(identifier.span)
                 {
                     name.span = self.links.refer(self.names.shared(path));
@@ -461,5 +470,5 @@ fn is_chain(field: &Field) -> bool {
     let [Declaration::Field(only)] = inner.declarations.as_slice() else {
         return false;
     };
-    inner.open.is_none() && key(&only.label).is_some()
+    inner.open.is_none() && fixed_label(&only.label).is_some()
 }

@@ -16,7 +16,7 @@ pub(super) fn sorted(structs: &[Vec<String>]) -> Vec<String> {
     let mut sorted = HashSet::new();
     // Those in front of it are used up.
     let mut begin = 0;
-    while let Some(at) = next(&fronts, &mut begin, &mut waiting) {
+    while let Some(at) = next_struct(&fronts, &mut begin, &mut waiting) {
         let Some((first, rest)) = fronts.get(at).and_then(|front| front.split_first()) else {
             break;
         };
@@ -37,7 +37,7 @@ pub(super) fn sorted(structs: &[Vec<String>]) -> Vec<String> {
 }
 
 /// The struct whose first label comes next.
-fn next(
+fn next_struct(
     fronts: &[&[String]],
     begin: &mut usize,
     waiting: &mut HashMap<&str, usize>,

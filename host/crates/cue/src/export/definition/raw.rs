@@ -1,14 +1,14 @@
 //! Copies expressions. Only the contents of struct literals are merged.
 
 use super::incomplete::BOTTOM;
-use super::writer::Writer;
+use super::writer::DefinitionWriter;
 use crate::export::astutil::build;
 use crate::syntax::ast::*;
 use crate::syntax::literal::{self, Form};
 
-impl Writer {
+impl DefinitionWriter {
     /// An expression with its names written anew.
-    pub(super) fn raw(&mut self, expression: &Expression) -> Expression {
+    pub(super) fn copy_expression(&mut self, expression: &Expression) -> Expression {
         stacker::maybe_grow(128 * 1024, 4 << 20, || {
             if let Some(written) = self.external(expression) {
                 return written;
@@ -17,7 +17,7 @@ impl Writer {
             if has_operands && let Some(excerpt) = &mut self.excerpt {
                 excerpt.operators += 1;
             }
-            let written = self.raw_inside(expression);
+            let written = self.copy_expression_inner(expression);
             if has_operands && let Some(excerpt) = &mut self.excerpt {
                 excerpt.operators -= 1;
             }
@@ -25,26 +25,26 @@ impl Writer {
         })
     }
 
-    fn raw_inside(&mut self, expression: &Expression) -> Expression {
+    fn copy_expression_inner(&mut self, expression: &Expression) -> Expression {
         match expression {
-            Expression::Parenthesised(node) => self.raw(&node.inner),
+            Expression::Parenthesised(node) => self.copy_expression(&node.inner),
             Expression::Identifier(name) => self.identifier(name),
-            Expression::Bottom(_) if self.is_shown => build::name(BOTTOM),
+            Expression::Bottom(_) if self.shows_incomplete => build::name(BOTTOM),
             Expression::Bottom(_) => build::bottom("explicit error (_|_ literal) in source"),
             Expression::Literal(node) => self.literal(node),
             Expression::Interpolation(node) => {
                 Expression::Interpolation(Box::new(self.interpolation(node)))
             }
-            Expression::Struct(_) => self.merged(&[expression], None),
+            Expression::Struct(_) => self.merge_expressions(&[expression], None),
             Expression::List(node) => self.list(node),
             Expression::Ellipsis(node) => {
-                let value = node.value.as_ref().map(|value| self.raw(value));
+                let value = node.value.as_ref().map(|value| self.copy_expression(value));
                 Expression::Ellipsis(Box::new(build::ellipsis(value)))
             }
             Expression::Comprehension(node) => {
                 Expression::Comprehension(Box::new(self.comprehension(node)))
             }
-            Expression::Alias(node) => self.raw(&node.value),
+            Expression::Alias(node) => self.copy_expression(&node.value),
             Expression::Selector(node) => {
                 let label = match &node.name {
                     SelectorName::Identifier(name) => name.name.clone(),
@@ -52,11 +52,11 @@ impl Writer {
                         literal::quote_label(&literal::plain_string(&text.text).unwrap_or_default())
                     }
                 };
-                build::selector(self.raw(&node.operand), &label)
+                build::selector(self.copy_expression(&node.operand), &label)
             }
             Expression::Index(node) => {
-                let operand = self.raw(&node.operand);
-                let index = self.raw(&node.index);
+                let operand = self.copy_expression(&node.operand);
+                let index = self.copy_expression(&node.index);
                 let open = Place::default();
                 let close = Place::default();
                 Expression::Index(Box::new(Index {
@@ -69,9 +69,9 @@ impl Writer {
                 }))
             }
             Expression::Slice(node) => {
-                let operand = self.raw(&node.operand);
-                let low = node.low.as_ref().map(|low| self.raw(low));
-                let high = node.high.as_ref().map(|high| self.raw(high));
+                let operand = self.copy_expression(&node.operand);
+                let low = node.low.as_ref().map(|low| self.copy_expression(low));
+                let high = node.high.as_ref().map(|high| self.copy_expression(high));
                 let open = Place::default();
                 let close = Place::default();
                 Expression::Slice(Box::new(Slice {
@@ -85,18 +85,18 @@ impl Writer {
                 }))
             }
             Expression::Call(node) => {
-                let function = self.raw(&node.function);
+                let function = self.copy_expression(&node.function);
                 let arguments = node
                     .arguments
                     .iter()
-                    .map(|argument| self.raw(argument))
+                    .map(|argument| self.copy_expression(argument))
                     .collect();
                 build::call(function, arguments)
             }
             Expression::Unary(node) => self.unary(node),
             Expression::Binary(node) => self.binary(node),
             Expression::Postfix(node) => {
-                let operand = self.raw(&node.operand);
+                let operand = self.copy_expression(&node.operand);
                 let span = build::nowhere();
                 let place = Place::default();
                 let operator = node.operator;
@@ -116,7 +116,7 @@ impl Writer {
     /// bounds.
     fn identifier(&mut self, name: &Identifier) -> Expression {
         if self.names.meaning(name).is_none() && name.name == "rune" {
-            return self.unified(&[&Expression::Identifier(Box::new(name.clone()))]);
+            return self.fold_constants(&[&Expression::Identifier(Box::new(name.clone()))]);
         }
         self.renamed(name)
     }
@@ -144,7 +144,7 @@ impl Writer {
 
     fn list(&mut self, node: &List) -> Expression {
         let elements = node.elements.iter().map(|element| match element {
-            Expression::Ellipsis(_) | Expression::Comprehension(_) => self.raw(element),
+            Expression::Ellipsis(_) | Expression::Comprehension(_) => self.copy_expression(element),
             element => self.element(element),
         });
         Expression::List(Box::new(build::list(elements.collect())))
@@ -155,7 +155,7 @@ impl Writer {
             self.aliases
                 .insert(alias.name.span, alias.name.name.clone());
         }
-        self.raw(element)
+        self.copy_expression(element)
     }
 
     fn unary(&mut self, node: &Unary) -> Expression {
@@ -171,7 +171,7 @@ impl Writer {
                 build::unary(node.operator, written)
             };
         }
-        let operand = self.raw(&node.operand);
+        let operand = self.copy_expression(&node.operand);
         build::unary(node.operator, operand)
     }
 
@@ -185,14 +185,14 @@ impl Writer {
                 operands.retain(|operand| !tops(operand));
                 let written = operands
                     .into_iter()
-                    .map(|operand| self.raw(operand))
+                    .map(|operand| self.copy_expression(operand))
                     .collect();
                 build::chain(BinaryOperator::Unification, written)
             }
             operator => {
                 let written = operands
                     .into_iter()
-                    .map(|operand| self.raw(operand))
+                    .map(|operand| self.copy_expression(operand))
                     .collect();
                 build::chain(operator, written)
             }
@@ -264,7 +264,7 @@ impl Writer {
         let expressions = node
             .expressions
             .iter()
-            .map(|inner| self.raw(inner))
+            .map(|inner| self.copy_expression(inner))
             .collect();
         Interpolation {
             span: build::nowhere(),
@@ -276,10 +276,10 @@ impl Writer {
 
     /// The source of a clause. Its references are not renamed, as in `cue`, which resolves them one
     /// level too deep.
-    pub(super) fn apart(&mut self, expression: &Expression) -> Expression {
-        let around = std::mem::replace(&mut self.is_apart, true);
-        let written = self.raw(expression);
-        self.is_apart = around;
+    pub(super) fn copy_without_links(&mut self, expression: &Expression) -> Expression {
+        let around = std::mem::replace(&mut self.skips_links, true);
+        let written = self.copy_expression(expression);
+        self.skips_links = around;
         written
     }
 }

@@ -1,15 +1,15 @@
 //! Writes comprehensions, and structs that cannot be merged.
 
-use super::writer::Writer;
+use super::writer::DefinitionWriter;
 use crate::export::astutil::build;
 use crate::export::tree::{self, Tree};
 use crate::syntax::ast::*;
 use crate::syntax::literal::{self, Form};
 
-impl Writer {
+impl DefinitionWriter {
     /// The doc comments of a node; none when an incomplete value is shown.
     fn documentation(&self, comments: &Comments) -> Comments {
-        if self.is_shown {
+        if self.shows_incomplete {
             Comments::default()
         } else {
             build::documentation(comments.groups())
@@ -23,55 +23,56 @@ impl Writer {
             clauses.push(match clause {
                 Clause::For(clause) => Clause::For(Box::new(For {
                     span: build::nowhere(),
-                    space: kept(clause.space),
+                    space: keep_line_break(clause.space),
                     key: clause.key.as_ref().map(|key| build::identifier(&key.name)),
                     comma: clause.key.as_ref().map(|_| Place::default()),
                     value: build::identifier(&clause.value.name),
                     in_: Place::default(),
-                    source: self.apart(&clause.source),
+                    source: self.copy_without_links(&clause.source),
                     comments,
                 })),
                 Clause::If(clause) => {
-                    let condition = self.raw(&clause.condition);
+                    let condition = self.copy_expression(&clause.condition);
                     Clause::If(Box::new(If {
                         span: build::nowhere(),
-                        space: kept(clause.space),
+                        space: keep_line_break(clause.space),
                         condition,
                         comments,
                     }))
                 }
                 Clause::Let(clause) => Clause::Let(Box::new(Let {
                     span: build::nowhere(),
-                    space: kept(clause.space),
+                    space: keep_line_break(clause.space),
                     name: build::identifier(&clause.name.name),
                     equals: Place::default(),
-                    value: self.apart(&clause.value),
+                    value: self.copy_without_links(&clause.value),
                     comments,
                 })),
                 Clause::Try(clause) => {
                     let binding = clause.binding.as_ref().map(|binding| TryBinding {
                         name: build::identifier(&binding.name.name),
                         equals: Place::default(),
-                        value: self.apart(&binding.value),
+                        value: self.copy_without_links(&binding.value),
                     });
                     Clause::Try(Box::new(Try {
                         span: build::nowhere(),
-                        space: kept(clause.space),
+                        space: keep_line_break(clause.space),
                         binding,
                         comments,
                     }))
                 }
             });
         }
-        let value = match self.raw(&node.value) {
+        let value = match self.copy_expression(&node.value) {
             value @ Expression::Struct(_) => value,
             value => build::structure(vec![build::embedding(value)]),
         };
         let fallback = node.fallback.as_ref().map(|fallback| {
-            let body = match self.raw(&Expression::Struct(Box::new(fallback.body.clone()))) {
-                Expression::Struct(body) => *body,
-                value => build::braces(vec![build::embedding(value)]),
-            };
+            let body =
+                match self.copy_expression(&Expression::Struct(Box::new(fallback.body.clone()))) {
+                    Expression::Struct(body) => *body,
+                    value => build::braces(vec![build::embedding(value)]),
+                };
             Box::new(Fallback {
                 span: build::nowhere(),
                 space: Space::Unset,
@@ -100,7 +101,7 @@ impl Writer {
                     members.push(Declaration::Field(Box::new(self.whole_field(field, tree))))
                 }
                 Declaration::Embedding(embedding) => {
-                    let value = self.raw(&embedding.value);
+                    let value = self.copy_expression(&embedding.value);
                     members.push(build::embedding(value));
                 }
                 Declaration::Comprehension(comprehension) => {
@@ -118,7 +119,10 @@ impl Writer {
                     members.push(Declaration::Comprehension(Box::new(comprehension)));
                 }
                 Declaration::Ellipsis(ellipsis) => {
-                    let value = ellipsis.value.as_ref().map(|value| self.raw(value));
+                    let value = ellipsis
+                        .value
+                        .as_ref()
+                        .map(|value| self.copy_expression(value));
                     let comments = self.documentation(&ellipsis.comments);
                     members.push(Declaration::Ellipsis(Box::new(Ellipsis {
                         comments,
@@ -133,7 +137,7 @@ impl Writer {
     }
 
     fn whole_field(&mut self, field: &Field, tree: Option<&Tree>) -> Field {
-        let found = self.found(field, tree);
+        let found = self.evaluated_field(field, tree);
         let label = match found {
             Some(found) if is_computed(field.label.without_alias()) => match &field.label {
                 Label::Alias(alias) => {
@@ -149,7 +153,7 @@ impl Writer {
         let value = match &field.value {
             Expression::Alias(node) => {
                 self.aliases.insert(node.name.span, node.name.name.clone());
-                let inner = self.raw(&node.value);
+                let inner = self.copy_expression(&node.value);
                 let span = build::nowhere();
                 let name = build::identifier(&node.name.name);
                 let equals = Place::default();
@@ -161,8 +165,8 @@ impl Writer {
                     comments: Comments::default(),
                 }))
             }
-            value @ Expression::Struct(_) => self.merged(&[value], tree),
-            value => self.raw(value),
+            value @ Expression::Struct(_) => self.merge_expressions(&[value], tree),
+            value => self.copy_expression(value),
         };
         let mut out = build::field(label, field.constraint, value);
         let bare = if let Expression::Alias(node) = &field.value {
@@ -207,7 +211,7 @@ impl Writer {
             Label::Identifier(name) => build::label(&name.name, false),
             Label::Literal(text) => build::label(&literal::label(&text.text), true),
             Label::Interpolation(node) => Label::Interpolation(Box::new(self.interpolation(node))),
-            Label::Parenthesised(node) => match self.raw(&node.inner) {
+            Label::Parenthesised(node) => match self.copy_expression(&node.inner) {
                 Expression::Interpolation(inner) => Label::Interpolation(inner),
                 Expression::Literal(text) if text.kind == LiteralKind::String => {
                     Label::Literal(*text)
@@ -244,7 +248,11 @@ impl Writer {
     }
 
     /// The evaluated value of a field, if known.
-    fn found<'t>(&self, field: &Field, tree: Option<&'t Tree>) -> Option<&'t tree::Field> {
+    fn evaluated_field<'t>(
+        &self,
+        field: &Field,
+        tree: Option<&'t Tree>,
+    ) -> Option<&'t tree::Field> {
         let span = field.value.span();
         tree?
             .fields
@@ -254,10 +262,10 @@ impl Writer {
 
     fn pattern(&mut self, element: &Expression) -> Expression {
         let Expression::Alias(node) = element else {
-            return self.raw(element);
+            return self.copy_expression(element);
         };
-        let value = self.raw(&node.value);
-        let name = self.unused(&node.name.name);
+        let value = self.copy_expression(&node.value);
+        let name = self.unused_name(&node.name.name);
         self.aliases.insert(node.name.span, name.clone());
         let span = build::nowhere();
         let name = build::identifier(&name);
@@ -285,7 +293,7 @@ fn is_computed(label: &Label) -> bool {
 }
 
 /// Clauses stay on the lines that they are written on.
-fn kept(space: Space) -> Space {
+fn keep_line_break(space: Space) -> Space {
     if matches!(space, Space::Newline | Space::Section) {
         space
     } else {

@@ -7,14 +7,14 @@ use pravo_diag::Span;
 use super::excerpt::Excerpt;
 use super::links::Links;
 use crate::export::astutil::build;
-use crate::export::astutil::names::Names;
-use crate::export::astutil::unique::Suffixes;
+use crate::export::astutil::names::ResolvedNames;
+use crate::export::astutil::unique::SuffixGenerator;
 use crate::syntax::ast::*;
 
 /// What is written so far.
 #[derive(Default)]
-pub(super) struct Writer {
-    pub names: Names,
+pub(super) struct DefinitionWriter {
+    pub names: ResolvedNames,
     /// The number of enclosing structs.
     pub depth: usize,
     /// The packages that are referred to: path and local name.
@@ -29,11 +29,11 @@ pub(super) struct Writer {
     pub aliases: HashMap<Span, String>,
     pub links: Links,
     /// Whether references are taken as they are.
-    pub is_apart: bool,
+    pub skips_links: bool,
     /// The source of suffixes for unique names.
-    pub suffixes: Suffixes,
+    pub suffixes: SuffixGenerator,
     /// Whether an incomplete value is shown. Single-field structs then keep their braces.
-    pub is_shown: bool,
+    pub shows_incomplete: bool,
     /// Set if only one field of the package is written.
     pub excerpt: Option<Excerpt>,
 }
@@ -46,9 +46,9 @@ pub(super) struct LetBinding {
     pub value: Option<Expression>,
 }
 
-impl Writer {
+impl DefinitionWriter {
     pub(super) fn collapse(&self, field: &mut Field) {
-        if !self.is_shown {
+        if !self.shows_incomplete {
             build::collapse(field);
         }
     }
@@ -62,7 +62,7 @@ impl Writer {
     }
 
     /// A name that nothing else has.
-    pub(super) fn unused(&mut self, base: &str) -> String {
+    pub(super) fn unused_name(&mut self, base: &str) -> String {
         let used = &self.names.used;
         let lets = &self.let_names;
         let name = self.suffixes.name(base, |name| {
@@ -143,14 +143,14 @@ impl Writer {
             .is_some_and(|other| *other != span)
             || self.names.used.contains(&name);
         if taken {
-            name = self.unused(&name);
+            name = self.unused_name(&name);
         }
         self.let_names.insert(name.clone(), span);
         if let Some(binding) = self.lets.get_mut(&span) {
             binding.name.clone_from(&name);
             binding.value = Some(build::name("_"));
         }
-        let value = self.raw(&source);
+        let value = self.copy_expression(&source);
         if let Some(binding) = self.lets.get_mut(&span) {
             binding.value = Some(value);
         }

@@ -1,15 +1,15 @@
 //! Values taken apart: those that hold together, and those of which one is chosen.
 
-use super::draft::{Draft, object};
+use super::draft::{SchemaDraft, object};
 use super::refusal::Generated;
-use super::schemas::{Schemas, Subschema};
+use super::schemas::{SchemaWriter, Subschema};
 use crate::inspect::{Composition, Referent, expressions, subsumption};
 use crate::session::{Choice, Shape};
 use crate::{Kinds, Node, Value};
 
-impl Schemas<'_> {
+impl SchemaWriter<'_> {
     /// What a value is a reference to, through all references.
-    pub fn behind(&mut self, node: Node) -> Generated<Node> {
+    pub fn follow_references(&mut self, node: Node) -> Generated<Node> {
         let mut node = node;
         for _ in 0..64 {
             match expressions::referent(self.session.evaluator(), node)? {
@@ -26,7 +26,7 @@ impl Schemas<'_> {
             Composition::And(parts) => {
                 let mut out = Vec::new();
                 for part in self.distinct(parts)? {
-                    out.extend(self.deeper(|schemas| schemas.conjuncts(part))?);
+                    out.extend(self.nested(|schemas| schemas.conjuncts(part))?);
                 }
                 Ok(out)
             }
@@ -43,7 +43,7 @@ impl Schemas<'_> {
         };
         let mut out: Vec<(Node, bool)> = Vec::new();
         for (disjunct, is_default) in disjuncts {
-            let inner = self.deeper(|schemas| schemas.disjuncts(disjunct))?;
+            let inner = self.nested(|schemas| schemas.disjuncts(disjunct))?;
             if inner.is_empty() {
                 out.push((disjunct, is_default));
             }
@@ -140,7 +140,7 @@ impl Schemas<'_> {
     }
 
     /// Adds a choice between values.
-    pub fn disjunction(&mut self, draft: &mut Draft, parts: Vec<Subschema>) -> Generated<()> {
+    pub fn disjunction(&mut self, draft: &mut SchemaDraft, parts: Vec<Subschema>) -> Generated<()> {
         if let [only] = parts.as_slice() {
             return self.evaluated(draft, only);
         }
@@ -170,7 +170,7 @@ impl Schemas<'_> {
 
     fn one_of(
         &mut self,
-        draft: &mut Draft,
+        draft: &mut SchemaDraft,
         values: Vec<Value>,
         others: &[Subschema],
     ) -> Generated<()> {
@@ -189,7 +189,7 @@ impl Schemas<'_> {
         let mut values_of: Vec<Choice> = Vec::new();
         for part in others {
             values_of.push(match part {
-                Subschema::Generated(node) => Choice::Node(self.behind(*node)?),
+                Subschema::Generated(node) => Choice::Node(self.follow_references(*node)?),
                 part => part.into(),
             });
         }
@@ -206,7 +206,7 @@ impl Schemas<'_> {
                     && subsumption::subsumes_choice(self.session.evaluator(), wide, narrow)?
                 {
                     let schema = Value::Struct(schema.clone());
-                    self.take(schema.size())?;
+                    self.reserve_bytes(schema.size())?;
                     covered.push(schema);
                 }
             }

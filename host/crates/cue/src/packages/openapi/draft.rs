@@ -45,25 +45,25 @@ pub(super) fn object(name: &str, value: Value) -> Value {
 
 /// What the schema says that a branch of it stands in.
 #[derive(Clone, Default)]
-pub(super) struct Parent {
+pub(super) struct EnclosingSchema {
     pub kind: Option<&'static str>,
     pub format: Option<&'static str>,
     /// Where references are expanded: the fields of all branches together.
-    pub merged: Option<Rc<Merged>>,
+    pub merged: Option<Rc<MergedValues>>,
 }
 
 /// A schema object.
 #[derive(Default)]
-pub(super) struct Draft {
+pub(super) struct SchemaDraft {
     /// `type`
     pub kind: Option<&'static str>,
     pub format: Option<&'static str>,
     pub is_deprecated: bool,
     /// `None` for a schema of its own, which alone has a description, a default and values to
     /// choose from.
-    pub parent: Option<Parent>,
+    pub parent: Option<EnclosingSchema>,
     /// What the branches of this schema share.
-    pub merged: Option<Rc<Merged>>,
+    pub merged: Option<Rc<MergedValues>>,
     /// Keywords that stand once, however many values hold together.
     single: Members,
     /// Keywords that hold together; no group has one twice.
@@ -72,9 +72,9 @@ pub(super) struct Draft {
     current: Option<usize>,
 }
 
-impl Draft {
+impl SchemaDraft {
     /// A schema of its own, or of a field in a branch.
-    pub fn new(parent: Option<Parent>) -> Self {
+    pub fn new(parent: Option<EnclosingSchema>) -> Self {
         Self {
             parent,
             ..Self::default()
@@ -83,7 +83,7 @@ impl Draft {
 
     /// A branch of this schema.
     pub fn branch(&self) -> Self {
-        let parent = self.parent.clone().unwrap_or_else(|| Parent {
+        let parent = self.parent.clone().unwrap_or_else(|| EnclosingSchema {
             kind: self.kind,
             format: self.format,
             merged: self.merged.clone(),
@@ -97,7 +97,7 @@ impl Draft {
     }
 
     /// What the fields of all branches together are, in a branch.
-    pub fn shared(&self) -> Option<&Rc<Merged>> {
+    pub fn shared(&self) -> Option<&Rc<MergedValues>> {
         self.parent.as_ref()?.merged.as_ref()
     }
 
@@ -203,7 +203,7 @@ fn has(members: &Members, name: &str) -> bool {
 
 /// What several values are together.
 #[derive(Default)]
-pub(super) struct Merged {
+pub(super) struct MergedValues {
     /// The different ones.
     pub values: Vec<Node>,
     /// The values of each field.
@@ -214,7 +214,7 @@ pub(super) struct Merged {
     pub kinds: Kinds,
 }
 
-impl Merged {
+impl MergedValues {
     /// Whether it is one value, which says all by itself.
     pub fn is_single(&self) -> bool {
         self.values.len() == 1

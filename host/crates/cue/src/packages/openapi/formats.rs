@@ -21,7 +21,7 @@ pub(super) fn type_of(kinds: Kinds) -> Option<&'static str> {
 }
 
 /// The kinds of what a bound can be compared with.
-pub(super) fn compared(operator: Operator, value: &Value) -> Kinds {
+pub(super) fn comparable_kinds(operator: Operator, value: &Value) -> Kinds {
     match value {
         Value::Number(_) => Kinds::NUMBER,
         Value::Null if operator == Operator::NotEqual => Kinds(Kinds::TOP.0 & !Kinds::NULL.0),

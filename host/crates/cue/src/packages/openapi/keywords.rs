@@ -2,41 +2,41 @@
 
 use std::sync::Arc;
 
-use super::draft::{Draft, Members, Parent, object, text};
-use super::formats::{compared, type_of};
+use super::draft::{EnclosingSchema, Members, SchemaDraft, object, text};
+use super::formats::{comparable_kinds, type_of};
 use super::refusal::Generated;
-use super::schemas::{Schemas, Subschema, is_internal};
+use super::schemas::{SchemaWriter, Subschema, is_internal};
 use crate::builtin::Failure;
 use crate::inspect::{details, fields};
 use crate::program::{Operator, Presence};
 use crate::session::{FieldClass, Shape};
 use crate::{Kinds, Node, Value};
 
-impl Schemas<'_> {
+impl SchemaWriter<'_> {
     /// Adds what a value came to.
-    pub fn evaluated(&mut self, draft: &mut Draft, value: &Subschema) -> Generated<()> {
+    pub fn evaluated(&mut self, draft: &mut SchemaDraft, value: &Subschema) -> Generated<()> {
         let node = match value {
             Subschema::Scalar(value) => {
-                say_scalar(draft, value);
+                add_scalar(draft, value);
                 return Ok(());
             }
             Subschema::Kinds(kinds) => {
-                say_kinds(draft, *kinds);
+                add_kinds(draft, *kinds);
                 return Ok(());
             }
             Subschema::Generated(node) | Subschema::Evaluated(node) => *node,
         };
         self.check(node)?;
         match self.session.shape(node) {
-            Shape::Scalar(value) => say_scalar(draft, &value),
+            Shape::Scalar(value) => add_scalar(draft, &value),
             Shape::Struct { .. } => self.object(draft, node)?,
             Shape::List { .. } => self.array(draft, node)?,
             Shape::Constraint { kinds, bounds, .. } => {
                 for (operator, operand) in in_order(bounds) {
-                    say_kinds(draft, compared(operator, &operand));
+                    add_kinds(draft, comparable_kinds(operator, &operand));
                     self.bound(draft, operator, operand)?;
                 }
-                say_kinds(draft, kinds);
+                add_kinds(draft, kinds);
                 self.validators(draft, node);
             }
             Shape::Disjunction(choices) => {
@@ -50,7 +50,7 @@ impl Schemas<'_> {
         Ok(())
     }
 
-    fn bound(&self, draft: &mut Draft, operator: Operator, operand: Value) -> Generated<()> {
+    fn bound(&self, draft: &mut SchemaDraft, operator: Operator, operand: Value) -> Generated<()> {
         if matches!(draft.format, Some("int32" | "int64" | "float" | "double")) {
             // The format says it.
             return Ok(());
@@ -63,7 +63,9 @@ impl Schemas<'_> {
             (Operator::LessOrEqual | Operator::GreaterOrEqual, Value::Number(_)) => {
                 draft.set(limit, operand)
             }
-            (Operator::Less | Operator::Greater, Value::Number(_)) if self.config.has_flags => {
+            (Operator::Less | Operator::Greater, Value::Number(_))
+                if self.config.has_exclusive_flags =>
+            {
                 draft.set(exclusive, Value::Bool(true));
                 draft.set(limit, operand);
             }
@@ -96,7 +98,7 @@ impl Schemas<'_> {
     }
 
     /// Says what functions ask of a value, as far as there are keywords for it.
-    fn validators(&self, draft: &mut Draft, node: Node) {
+    fn validators(&self, draft: &mut SchemaDraft, node: Node) {
         let arguments = details::validator_arguments(self.session.graph(), node);
         for (name, arguments) in details::validator_names(self.session.graph(), node)
             .into_iter()
@@ -122,7 +124,7 @@ impl Schemas<'_> {
         }
     }
 
-    fn object(&mut self, draft: &mut Draft, node: Node) -> Generated<()> {
+    fn object(&mut self, draft: &mut SchemaDraft, node: Node) -> Generated<()> {
         draft.set_kind("object", None);
         let shared = draft.shared().cloned();
         let mut required = Vec::new();
@@ -176,14 +178,14 @@ impl Schemas<'_> {
         if merged.is_single() {
             return Ok(Members::new());
         }
-        let parent = Parent {
+        let parent = EnclosingSchema {
             merged: Some(merged.into()),
-            ..Parent::default()
+            ..EnclosingSchema::default()
         };
         self.schema("*", Subschema::Generated(field), Some(parent))
     }
 
-    fn array(&mut self, draft: &mut Draft, node: Node) -> Generated<()> {
+    fn array(&mut self, draft: &mut SchemaDraft, node: Node) -> Generated<()> {
         draft.set_kind("array", None);
         let mut items = Vec::new();
         for element in fields::elements(self.session.evaluator(), node)? {
@@ -223,7 +225,7 @@ fn in_order(mut bounds: Vec<(Operator, Value)>) -> Vec<(Operator, Value)> {
     bounds
 }
 
-fn say_kinds(draft: &mut Draft, kinds: Kinds) {
+fn add_kinds(draft: &mut SchemaDraft, kinds: Kinds) {
     match kinds {
         Kinds::NULL => draft.set_once("nullable", Value::Bool(true)),
         Kinds::BYTES => draft.set_kind("string", Some("byte")),
@@ -236,8 +238,8 @@ fn say_kinds(draft: &mut Draft, kinds: Kinds) {
     }
 }
 
-fn say_scalar(draft: &mut Draft, value: &Value) {
-    say_kinds(draft, value.kinds());
+fn add_scalar(draft: &mut SchemaDraft, value: &Value) {
+    add_kinds(draft, value.kinds());
     if draft.parent.is_none() {
         draft.set("enum", Value::List(vec![value.clone()]));
     }

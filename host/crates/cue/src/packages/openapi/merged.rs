@@ -4,20 +4,20 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use super::draft::{Draft, Members, Merged};
+use super::draft::{Members, MergedValues, SchemaDraft};
 use super::refusal::Generated;
-use super::schemas::{Schemas, Subschema};
+use super::schemas::{SchemaWriter, Subschema};
 use crate::builtin::Failure;
 use crate::inspect::{Referent, expressions, fields, subsumption};
 use crate::rules::closedness;
 use crate::session::{Choice, FieldClass, Shape};
 use crate::{Kinds, Node, Value};
 
-impl Schemas<'_> {
+impl SchemaWriter<'_> {
     /// The schema of a value with everything that it refers to.
     pub fn expanded(&mut self, node: Node) -> Generated<Members> {
         let behind = match expressions::referent(self.session.evaluator(), node)? {
-            Some(Referent::Field(_)) => self.behind(node)?,
+            Some(Referent::Field(_)) => self.follow_references(node)?,
             _ => node,
         };
         if self.parent.contains(&behind) {
@@ -34,22 +34,22 @@ impl Schemas<'_> {
     }
 
     /// What values are together.
-    pub fn merge(&mut self, sources: &[Node]) -> Generated<Merged> {
-        let mut merged = Merged::default();
+    pub fn merge(&mut self, sources: &[Node]) -> Generated<MergedValues> {
+        let mut merged = MergedValues::default();
         for source in sources {
             self.gather(&mut merged, *source)?;
         }
         Ok(merged)
     }
 
-    fn gather(&mut self, merged: &mut Merged, node: Node) -> Generated<()> {
+    fn gather(&mut self, merged: &mut MergedValues, node: Node) -> Generated<()> {
         self.check(node)?;
         merged.kinds = self.kinds(node)?;
         match self.session.shape(node) {
             Shape::Disjunction(choices) if merged.kinds == Kinds::STRUCT => {
                 for (choice, _) in choices {
                     if let Choice::Node(disjunct) = choice {
-                        self.deeper(|schemas| schemas.gather(merged, disjunct))?;
+                        self.nested(|schemas| schemas.gather(merged, disjunct))?;
                     }
                 }
             }
@@ -86,8 +86,8 @@ impl Schemas<'_> {
 
     /// The schema of what values are together; `whole` is the value that they are the ways of, or
     /// one of them.
-    fn common(&mut self, merged: Merged, whole: Node) -> Generated<Members> {
-        let mut draft = Draft::default();
+    fn common(&mut self, merged: MergedValues, whole: Node) -> Generated<Members> {
+        let mut draft = SchemaDraft::default();
         self.describe(&mut draft, whole);
         if merged.is_single() {
             if merged.has_rest() && merged.kinds == Kinds::STRUCT {
@@ -97,7 +97,10 @@ impl Schemas<'_> {
         }
         let mut properties = Members::new();
         for (name, values) in &merged.fields {
-            properties.push((Arc::clone(name), Value::Struct(self.together(values)?)));
+            properties.push((
+                Arc::clone(name),
+                Value::Struct(self.common_field_schema(values)?),
+            ));
         }
         draft.add_properties(properties);
         if merged.has_rest() {
@@ -109,7 +112,7 @@ impl Schemas<'_> {
             let schema = if merged.rest.is_empty() {
                 Members::new()
             } else {
-                self.together(&merged.rest)?
+                self.common_field_schema(&merged.rest)?
             };
             draft.set_once(keyword, Value::Struct(schema));
         }
@@ -118,11 +121,11 @@ impl Schemas<'_> {
     }
 
     /// The schema of the values that a field has in different ways.
-    fn together(&mut self, values: &[Node]) -> Generated<Members> {
-        self.deeper(|schemas| schemas.together_inside(values))
+    fn common_field_schema(&mut self, values: &[Node]) -> Generated<Members> {
+        self.nested(|schemas| schemas.common_field_schema_inner(values))
     }
 
-    fn together_inside(&mut self, values: &[Node]) -> Generated<Members> {
+    fn common_field_schema_inner(&mut self, values: &[Node]) -> Generated<Members> {
         let Some(first) = values.first().copied() else {
             return Ok(Members::new());
         };
@@ -130,7 +133,7 @@ impl Schemas<'_> {
         if merged.is_single() {
             return self.schema("*", Subschema::Generated(first), None);
         }
-        let mut draft = Draft::default();
+        let mut draft = SchemaDraft::default();
         self.describe(&mut draft, first);
         draft.kind = match merged.kinds {
             Kinds::LIST if merged.has_rest() => Some("array"),
@@ -139,7 +142,7 @@ impl Schemas<'_> {
         };
         let mut properties = Members::new();
         for (name, values) in &merged.fields {
-            let schema = self.together(values)?;
+            let schema = self.common_field_schema(values)?;
             properties.push((Arc::clone(name), Value::Struct(schema)));
         }
         draft.add_properties(properties);

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::draft::{Draft, Members, Parent, text};
+use super::draft::{EnclosingSchema, Members, SchemaDraft, text};
 use super::formats::{format, type_of};
 use super::refusal::{Generated, Refusal};
 use crate::builtin::Failure;
@@ -15,7 +15,7 @@ use crate::session::{Choice, Code, FieldClass, Session, Shape};
 use crate::{Kinds, Node, Set, Value};
 
 /// How deep schemas may stand in each other.
-const DEEPEST: usize = 400;
+const MAXIMUM_NESTING: usize = 400;
 
 /// A value on its way into a schema.
 #[derive(Clone)]
@@ -51,7 +51,7 @@ impl From<&Subschema> for Choice {
 }
 
 /// Writes the schemas of a document.
-pub(super) struct Schemas<'s> {
+pub(super) struct SchemaWriter<'s> {
     pub session: &'s mut Session,
     pub config: Config,
     schema: Node,
@@ -70,7 +70,7 @@ pub(super) struct Schemas<'s> {
     taken: usize,
 }
 
-impl<'s> Schemas<'s> {
+impl<'s> SchemaWriter<'s> {
     pub fn new(session: &'s mut Session, config: Config, schema: Node, is_top: bool) -> Self {
         let top = if is_top { schema } else { session.root() };
         Self {
@@ -132,23 +132,23 @@ impl<'s> Schemas<'s> {
         &mut self,
         name: &str,
         value: Subschema,
-        parent: Option<Parent>,
+        parent: Option<EnclosingSchema>,
     ) -> Generated<Members> {
         self.path.push(name.to_owned());
-        let schema = self.deeper(|schemas| match (&value, &parent) {
+        let schema = self.nested(|schemas| match (&value, &parent) {
             (Subschema::Generated(node), None) if schemas.config.expands => schemas.expanded(*node),
-            _ => schemas.fill(Draft::new(parent), &value),
+            _ => schemas.fill(SchemaDraft::new(parent), &value),
         });
         self.path.pop();
         let schema = schema?;
         let values: usize = schema.iter().map(|(_, value)| own_size(value)).sum();
-        self.take(size_of_val(schema.as_slice()) + values)?;
+        self.reserve_bytes(size_of_val(schema.as_slice()) + values)?;
         Ok(schema)
     }
 
     /// Goes one step further down.
-    pub fn deeper<T>(&mut self, go: impl FnOnce(&mut Self) -> Generated<T>) -> Generated<T> {
-        if self.depth >= DEEPEST {
+    pub fn nested<T>(&mut self, go: impl FnOnce(&mut Self) -> Generated<T>) -> Generated<T> {
+        if self.depth >= MAXIMUM_NESTING {
             return Err(Failure::eval("the schema is nested too deeply").into());
         }
         self.depth += 1;
@@ -158,7 +158,7 @@ impl<'s> Schemas<'s> {
     }
 
     /// Takes room for a part of the document.
-    pub fn take(&mut self, bytes: usize) -> Generated<()> {
+    pub fn reserve_bytes(&mut self, bytes: usize) -> Generated<()> {
         self.taken += bytes;
         if self.taken > self.session.available() {
             return Err(
@@ -169,7 +169,7 @@ impl<'s> Schemas<'s> {
     }
 
     /// Writes a value into a schema of its own.
-    pub fn fill(&mut self, mut draft: Draft, value: &Subschema) -> Generated<Members> {
+    pub fn fill(&mut self, mut draft: SchemaDraft, value: &Subschema) -> Generated<Members> {
         if let Subschema::Generated(node) | Subschema::Evaluated(node) = *value {
             self.check(node)?;
             if draft.parent.is_none() {
@@ -197,7 +197,7 @@ impl<'s> Schemas<'s> {
         Ok(draft.finish(self.config.expands))
     }
 
-    pub fn describe(&mut self, draft: &mut Draft, node: Node) {
+    pub fn describe(&mut self, draft: &mut SchemaDraft, node: Node) {
         let description = details::documentation(self.session.graph(), node).join("\n\n");
         if !description.is_empty() {
             draft.set_once("description", text(description));
@@ -229,11 +229,11 @@ impl<'s> Schemas<'s> {
     }
 
     /// Adds a value to a schema; whether it is nothing but a reference to another.
-    pub fn value(&mut self, draft: &mut Draft, value: &Subschema) -> Generated<bool> {
-        self.deeper(|schemas| schemas.value_inside(draft, value))
+    pub fn value(&mut self, draft: &mut SchemaDraft, value: &Subschema) -> Generated<bool> {
+        self.nested(|schemas| schemas.value_inside(draft, value))
     }
 
-    fn value_inside(&mut self, draft: &mut Draft, value: &Subschema) -> Generated<bool> {
+    fn value_inside(&mut self, draft: &mut SchemaDraft, value: &Subschema) -> Generated<bool> {
         let Subschema::Generated(node) = *value else {
             self.evaluated(draft, value)?;
             if let Subschema::Evaluated(node) = *value {
@@ -248,7 +248,7 @@ impl<'s> Schemas<'s> {
             rest.push(node);
         } else {
             let start = if self.config.expands {
-                self.behind(node)?
+                self.follow_references(node)?
             } else {
                 node
             };
@@ -318,9 +318,9 @@ impl<'s> Schemas<'s> {
     }
 
     /// Adds one of the values that hold together.
-    fn conjunct(&mut self, draft: &mut Draft, node: Node) -> Generated<()> {
+    fn conjunct(&mut self, draft: &mut SchemaDraft, node: Node) -> Generated<()> {
         let node = if self.config.expands {
-            self.behind(node)?
+            self.follow_references(node)?
         } else {
             node
         };
@@ -341,7 +341,7 @@ impl<'s> Schemas<'s> {
     }
 
     /// Says the default of a value, if it has one that is not just an empty list.
-    fn default(&mut self, draft: &mut Draft, node: Node) -> Generated<()> {
+    fn default(&mut self, draft: &mut SchemaDraft, node: Node) -> Generated<()> {
         if draft.parent.is_some() {
             return Ok(());
         }
@@ -364,7 +364,7 @@ impl<'s> Schemas<'s> {
             }
             _ => return Ok(()),
         };
-        self.take(default.size())?;
+        self.reserve_bytes(default.size())?;
         if default != Value::List(Vec::new()) {
             draft.set("default", default);
         }
@@ -406,7 +406,7 @@ fn is_deprecation(attribute: &str) -> bool {
 pub(super) struct Config {
     /// Whether a bound is excluded by a flag beside it, as in OpenAPI 3.0, or by a keyword of its
     /// own.
-    pub has_flags: bool,
+    pub has_exclusive_flags: bool,
     /// Whether schemas are written where they are referred to.
     pub expands: bool,
 }
