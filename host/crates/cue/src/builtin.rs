@@ -37,8 +37,8 @@ pub trait Host {
     /// Charges superlinear work, as the equivalent of scanning so many bytes. Fails at the limit.
     fn work(&mut self, bytes: usize) -> Result<(), Failure>;
 
-    /// Reads one level of a [`Value::Handle`]. The members of a struct or list are handles again, and
-    /// an unknown is a [`Value::Partial`]. The result gets the marks of what is read.
+    /// Reads one level of a [`Value::Handle`]. The members of a struct or list are handles again,
+    /// and an unknown is a [`Value::Partial`]. The result gets the marks of what is read.
     #[doc(hidden)]
     fn read(&mut self, _handle: Node) -> Result<Value, Failure> {
         Err(Failure::eval("this host cannot read an argument in parts"))

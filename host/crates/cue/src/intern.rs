@@ -156,6 +156,7 @@ impl Interner {
         self.hasher.hash_one(text) as u32
     }
 
+    /// Looks a string up in the table, given its hash.
     fn probe(&self, hash: u32, text: &str) -> Option<Text> {
         let mask = self.slots.len().checked_sub(1)?;
         let taken = (hash as usize..)
@@ -204,7 +205,8 @@ impl Interner {
         }
     }
 
-    /// The name of a label, without the package of a hidden one, and that package.
+    /// The name of a label, and the package of a hidden label. The package is empty for other
+    /// labels.
     pub fn name(&self, label: Label) -> (&str, &str) {
         let text: &str = self.get(label.text());
         if label.is_hidden() {
@@ -219,12 +221,12 @@ impl Interner {
         self.texts.len()
     }
 
-    /// How long they are together.
+    /// The total length of the interned strings.
     pub fn bytes(&self) -> usize {
         self.bytes
     }
 
-    /// Whether there are none.
+    /// Whether no string has been interned.
     pub fn is_empty(&self) -> bool {
         self.texts.is_empty()
     }

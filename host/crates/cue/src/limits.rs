@@ -17,17 +17,16 @@ const VALUE_BYTES: usize = 64 << 20;
 /// Scanning this many bytes costs one step.
 const BYTES_PER_STEP: usize = 64;
 
-/// How many bytes may be made without a look at the memory.
+/// An allocation up to this size does not trigger a check of the memory limit.
 const UNCHECKED_BYTES: usize = 1 << 16;
 
-/// How deep a value may be that is exported: fewer levels than a program may have while it is
-/// evaluated.
+/// The greatest depth of an exported value. It is lower than the limit during evaluation.
 const EXPORTED_LEVELS: u32 = 1_000;
 
 /// Visiting this many list entries costs one step.
 const ENTRIES_PER_STEP: usize = 16;
 
-/// How many steps there are between two looks at the memory and the visited entries.
+/// The number of steps between two checks of the memory and the visited entries.
 const STEPS_PER_CHECK: u64 = 256;
 
 /// Bounds on what a session may do.
@@ -245,7 +244,8 @@ impl Budget {
         Ok(())
     }
 
-    /// Ends a call that met a limit.
+    /// Records the limit that a function call has run into: the steps if they are used up, or else
+    /// the size of a value.
     pub(crate) fn exceeded_in_call(&mut self, graph: &Graph, at: Node, expr: ExprId) -> Stop {
         if self.is_out_of_steps() {
             return self.exceed(graph, "steps", self.limits.steps, at, expr);
@@ -284,6 +284,8 @@ impl Budget {
         Some(self.limit_error(graph))
     }
 
+    /// Records that the limit on `what` is exceeded at a node, unless another limit was exceeded
+    /// before. Returns the value that stops the evaluation.
     pub(crate) fn exceed(
         &mut self,
         graph: &Graph,
@@ -403,7 +405,7 @@ impl Budget {
     }
 }
 
-/// A path without its middle, where it is long.
+/// Cuts the middle out of a long path.
 fn shortened(path: String) -> String {
     const ENDS: usize = 60;
     if path.len() <= 3 * ENDS {

@@ -40,7 +40,7 @@ fn nearest<'n>(name: &str, names: impl Iterator<Item = &'n str>) -> Option<Strin
     names
         .filter(|candidate| *candidate != name && length.max(candidate.len()) <= LONGEST)
         .map(|candidate| (strsim::osa_distance(name, candidate), candidate))
-        // Of names of one or two letters nothing is left where one differs.
+        // A name of one or two letters is not similar to another just because only one differs.
         .filter(|(distance, candidate)| {
             (*distance <= limit && distance * 2 < length.max(candidate.chars().count()))
                 || is_start(candidate)

@@ -21,6 +21,8 @@ const MOST_MEMBERS: usize = 3;
 const LOOP_SCOPES: u32 = 4;
 
 impl AbsenceSearch<'_> {
+    /// Adds the findings that say why an expression has its value. Each expression is explained at
+    /// most once in each frame.
     pub(super) fn explain_expression(
         &mut self,
         expr: ExprId,
@@ -33,6 +35,7 @@ impl AbsenceSearch<'_> {
         self.nested(|search| search.explain_parts(expr, env, interest))
     }
 
+    /// Explains an expression by its operands, or by its target if it is a reference.
     fn explain_parts(&mut self, expr: ExprId, env: FrameId, interest: &Interest) -> Run<()> {
         let program = Arc::clone(&self.program);
         let operands: Vec<ExprId> = match program.code.expr(expr) {
@@ -101,6 +104,7 @@ impl AbsenceSearch<'_> {
         Ok(())
     }
 
+    /// Explains why a list literal has no more elements, and where its computed elements come from.
     fn explain_list(&mut self, list: ListId, env: FrameId, interest: &Interest) -> Run<()> {
         let program = Arc::clone(&self.program);
         let mut inactive = Vec::new();
@@ -156,6 +160,8 @@ impl AbsenceSearch<'_> {
                 _ => {}
             }
         }
+
+        // A condition that has rejected the very member in question is the only reason needed.
         if !of_wanted.is_empty() {
             conditions = of_wanted;
             sources.clear();
@@ -188,6 +194,7 @@ impl AbsenceSearch<'_> {
             })
     }
 
+    /// Adds a finding with the value of a label variable, such as the `k` of `for k, v in x`.
     fn describe_label(&mut self, expr: ExprId, env: FrameId, up: u32) {
         let graph = &self.eval.graph;
         let member = graph.frame(graph.frame_up(env, up)).node;
@@ -202,6 +209,7 @@ impl AbsenceSearch<'_> {
         }
     }
 
+    /// Describes the field that a reference leads to or, if it leads nowhere, explains why.
     fn explain_reference(&mut self, expr: ExprId, env: FrameId, interest: &Interest) -> Run<()> {
         let name = self.name_of_expression(expr);
         let target = self.eval.probe_reference(expr, env)?;
@@ -234,6 +242,8 @@ impl AbsenceSearch<'_> {
         }
     }
 
+    /// Explains a reference that gives `error`: either its target has that error, or the target
+    /// does not exist.
     fn explain_failed_reference(&mut self, expr: ExprId, env: FrameId, error: BottomId) -> Run<()> {
         let name = self.name_of_expression(expr);
         let (base, label) = match self.program.code.expr(expr) {
@@ -243,6 +253,7 @@ impl AbsenceSearch<'_> {
             _ => (None, None),
         };
 
+        // Find the struct or list that the reference selects from.
         let whole = match (base, self.program.code.expr(expr)) {
             (Some(base), _) => match self.eval.probe_reference(base, env)?.result {
                 Some(Target::Node(whole, _)) => Some(whole),
@@ -259,6 +270,7 @@ impl AbsenceSearch<'_> {
             return Ok(());
         };
 
+        // If the field exists, the error is its own.
         let value = self.value_node(whole)?;
         if label.is_some_and(|label| self.eval.graph.field(value, label).is_some()) {
             self.describe_error(&name, error);

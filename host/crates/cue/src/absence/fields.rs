@@ -43,17 +43,19 @@ struct WantedResource<'w> {
 pub(super) struct MissingLevel {
     /// Whether any inactive code would declare the field.
     is_declared: bool,
-    /// That code, if its obstacle can be a reason. The most likely comes first.
+    /// The code that would declare the field and whose obstacle can be a reason. The most likely
+    /// comes first.
     candidates: Vec<InactiveCode>,
     /// The code that would apply to the field once it is declared.
     constraints: Vec<InactiveCode>,
-    /// What all of that code would declare in the field.
+    /// What the declaring code and the constraints together would declare inside the field.
     outline: InactiveOutline,
 }
 
 /// The candidates with the fewest assumptions so far, and among those with the best fit.
 #[derive(Default)]
 struct BestFit {
+    /// The number of assumptions and the fit that the candidates share. Lower is better.
     rank: Option<(u32, ResourceFit)>,
     candidates: Vec<InactiveCode>,
 }
@@ -66,6 +68,8 @@ impl BestFit {
 }
 
 impl AbsenceSearch<'_> {
+    /// Explains why there is no resource of a type at `path`. Follows the path from the root as far
+    /// as it exists.
     pub(super) fn explain_resource(&mut self, mut path: &[Label], type_name: &str) -> Run<()> {
         let mut field = ROOT;
         while let [label, rest @ ..] = path {
@@ -84,7 +88,8 @@ impl AbsenceSearch<'_> {
         self.explain_other_value(field, type_name)
     }
 
-    /// Explains a resource whose path ends at `field`, because that has no member `label`.
+    /// Explains a resource whose path breaks off at `field`, which has no member `label`. `wanted`
+    /// holds the rest of the path, below `label`.
     fn explain_missing_step(
         &mut self,
         field: Node,
@@ -109,6 +114,8 @@ impl AbsenceSearch<'_> {
         }
         let reasons = best.into_reasons();
 
+        // Prefer a reason without assumptions, then an excluded file, then a reason with
+        // assumptions.
         if reasons.iter().any(|code| code.assumptions == 0) {
             return self.explain_obstacles(&reasons, None);
         }
@@ -119,7 +126,8 @@ impl AbsenceSearch<'_> {
             self.explain_obstacles(&reasons, None)?;
             self.point_to_new_name(node, label)?;
 
-            // A loop could give any name, but the field may have been written out like its siblings.
+            // A loop could give any name, but the field may have been written out like its
+            // siblings.
             let is_computed = !self.outline_of_node(node)?.named.contains_key(&label);
             if is_computed && self.has_written_name(node) {
                 let missing = self.name_of_member(node, label);
@@ -132,6 +140,7 @@ impl AbsenceSearch<'_> {
             return Ok(());
         }
 
+        // No inactive code declares the field, but a computed label may now give another name.
         let renamed = self.other_names(node, label);
         let constraints = levels.first().map_or(&[][..], |level| &level.constraints);
         let mut best = BestFit::default();
@@ -187,6 +196,8 @@ impl AbsenceSearch<'_> {
         Ok(levels)
     }
 
+    /// Collects the inactive code for the missing field `label`, given the outline of its parent
+    /// and the active `constraints` that would apply to the field.
     fn missing_level(
         &mut self,
         above: &InactiveOutline,
@@ -217,6 +228,8 @@ impl AbsenceSearch<'_> {
         }))
     }
 
+    /// Reports that no code at all declares `label` in `field`, and says where `field` comes from.
+    /// `is_resource` is set if `label` is the last step of the resource's path.
     fn explain_undeclared(&mut self, field: Node, label: Label, is_resource: bool) -> Run<()> {
         let node = self.value_node(field)?;
         let name = self.name_of_node(node);
@@ -247,7 +260,8 @@ impl AbsenceSearch<'_> {
         })
     }
 
-    /// Names the definitions that a struct is an instance of, since one of them may have lost a line.
+    /// Names the definitions that a struct is an instance of, since the missing field may have been
+    /// removed from one of them.
     fn name_definitions(&mut self, node: Node) {
         let mut definitions = self.referenced_by(node);
         definitions.retain(|target| self.eval.graph.node(*target).label.is_definition());
@@ -380,6 +394,8 @@ impl AbsenceSearch<'_> {
         Ok(())
     }
 
+    /// Judges whether some inactive code would declare the wanted resource, by outlining the code
+    /// one level of the path at a time.
     fn fit_of(
         &mut self,
         mut code: Vec<InactiveCode>,
@@ -451,6 +467,8 @@ impl AbsenceSearch<'_> {
         found
     }
 
+    /// The values of the optional and required declarations of `label` in a node's written
+    /// literals.
     fn optional_declarations(&mut self, node: Node, label: Label) -> Vec<InactiveCode> {
         let program = Arc::clone(&self.program);
         let mut found = Vec::new();

@@ -32,6 +32,7 @@ pub(super) enum SimilarFields {
     NewOrStray,
 }
 
+/// The labels that any reference or selector in the program names.
 pub(super) fn referenced_labels(code: &Code) -> Set<Label> {
     let label = |expr: &Expr| match expr {
         Expr::Field { label, .. } | Expr::Select { label, .. } => Some(*label),
@@ -41,7 +42,8 @@ pub(super) fn referenced_labels(code: &Code) -> Set<Label> {
 }
 
 impl AbsenceSearch<'_> {
-    /// Takes some comparisons from the budget for hints. Returns whether there were enough.
+    /// Takes `count` comparisons from the budget for hints. Returns false, and takes nothing, if
+    /// fewer are left.
     pub(super) fn spend_comparisons(&mut self, count: usize) -> bool {
         if count > self.comparisons_left {
             return false;
@@ -75,6 +77,8 @@ impl AbsenceSearch<'_> {
         self.point_to_similar_ancestors(parent)
     }
 
+    /// Points to a sibling with a similar name, of `field` or of the nearest enclosing struct that
+    /// has such a sibling.
     pub(super) fn point_to_similar_ancestors(&mut self, field: Node) -> Run<()> {
         let which = SimilarFields::NewOrStray;
         let graph = &self.eval.graph;
@@ -89,7 +93,8 @@ impl AbsenceSearch<'_> {
         Ok(())
     }
 
-    /// Returns whether there is such a field.
+    /// Adds a hint about the first field of `parent` whose name resembles `meant` and that `which`
+    /// selects. Returns whether there is such a field.
     fn point_to_similar_sibling(
         &mut self,
         parent: Node,
@@ -127,7 +132,8 @@ impl AbsenceSearch<'_> {
         false
     }
 
-    /// Whether a field has no use, and comes from other code than the one that was meant.
+    /// Whether a field looks like a typo: nothing refers to it, it holds no resource, and it shares
+    /// no code with its sibling `meant`.
     fn is_stray(&self, field: Node, meant: Label) -> bool {
         let graph = &self.eval.graph;
         let data = graph.node(field);
@@ -140,6 +146,7 @@ impl AbsenceSearch<'_> {
         !shares_code && !self.referenced.contains(&data.label) && !self.holds_resource(field)
     }
 
+    /// Whether there is a hosted node at or below a field. Only the first few nodes are searched.
     fn holds_resource(&self, field: Node) -> bool {
         let graph = &self.eval.graph;
         let mut open = vec![field];
@@ -195,6 +202,8 @@ impl AbsenceSearch<'_> {
         Ok(())
     }
 
+    /// Adds the hint that a similar name or value is at `field`, unless the same hint is already
+    /// there. `what` is the word "name" or "value".
     fn add_similar(&mut self, what: &str, text: &str, field: Node) {
         let places = self.places_of_field(field);
         let text = format!(
@@ -207,8 +216,9 @@ impl AbsenceSearch<'_> {
         }
     }
 
-    /// Names a file that is left out and has a field at `below` in `node`, or failing that at the
-    /// start of `below`. Returns whether there is one.
+    /// Names an excluded file that has a field at the path `below` in `node` or, failing that, at a
+    /// prefix of that path. Returns whether there is such a file. `verb` says what the file would
+    /// do to the field, such as "declared".
     pub(super) fn explain_exclusion(&mut self, node: Node, below: &[Label], verb: &str) -> bool {
         let shortest = below.len().min(1);
         for length in (shortest..=below.len()).rev() {
@@ -233,6 +243,8 @@ impl AbsenceSearch<'_> {
         field.is_some()
     }
 
+    /// Finds a field of an excluded file that could be at the path `below` in `node`, and that
+    /// `is_wanted` accepts.
     fn excluded_field(
         &mut self,
         node: Node,
@@ -256,8 +268,8 @@ impl AbsenceSearch<'_> {
             .cloned()
     }
 
-    /// The paths at which a file could declare a field: its own, and that in each definition or
-    /// other field that one of the structs around it refers to.
+    /// The paths at which a file could declare the field at `below` in `node`: the field's own
+    /// path, and its path inside each value that an enclosing struct refers to.
     fn paths_to(&self, node: Node, below: &[Label]) -> Vec<Vec<String>> {
         let graph = &self.eval.graph;
         let mut found = Vec::new();

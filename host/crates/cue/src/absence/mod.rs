@@ -1,10 +1,10 @@
 //! Explains why a finished evaluation has no resource at a path.
 //!
 //! The evaluator keeps no record of the code that it has not run, so that an evaluation without
-//! such a question costs nothing more. The search finds that code afterwards. It runs the clauses of
-//! each struct along the path again and lists the variants that the struct has not taken. Each of
-//! these is an *obstacle* with some *inactive code* behind it. If that code would declare the path,
-//! the obstacle is a reason, and the search goes on to the values that have decided it.
+//! such a question costs nothing more. The search finds that code afterwards. It runs the clauses
+//! of each struct along the path again and lists the variants that the struct has not taken. Each
+//! of these is an *obstacle* with some *inactive code* behind it. If that code would declare the
+//! path, the obstacle is a reason, and the search goes on to the values that have decided it.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -135,15 +135,17 @@ pub struct AbsenceSearch<'a> {
     bodies: Map<StructId, ComprehensionId>,
     /// The labels that some reference in the program names.
     referenced: Set<Label>,
+    /// All obstacles found so far, indexed by `ObstacleId`.
     obstacles: Vec<Obstacle>,
     /// The inactive iterations of the comprehensions that were run again.
     iterations: Map<(ComprehensionId, FrameId), Rc<[InactiveCode]>>,
     /// What the inactive code of a node would add to it.
     outlines: Map<Node, Rc<InactiveOutline>>,
-    /// The same for the paths below a node that do not exist.
+    /// What inactive code would add at each path below a node that does not exist.
     missing_levels: Map<(Node, Vec<Label>), Rc<MissingLevel>>,
     comparisons_left: usize,
     nesting: usize,
+    /// Whether a search has stopped at a limit, after which no other is started.
     is_exhausted: bool,
     draft: ExplanationDraft,
 }
@@ -155,9 +157,12 @@ struct ExplanationDraft {
     depth: u8,
     /// The fields on the path of the missing resource that do exist.
     existing_path: Vec<Node>,
+    /// The fields that already have a finding.
     described: Set<Node>,
+    /// The expressions that are already explained.
     explained: Set<(ExprId, FrameId)>,
-    /// Set for the operands of an expression that reads a secret, since they may equal that.
+    /// Set while the operands of an expression that reads a secret are explained, since an operand
+    /// may equal the secret.
     hides_values: bool,
 }
 

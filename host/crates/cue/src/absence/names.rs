@@ -6,6 +6,7 @@ use crate::program::ExprId;
 /// How many ways to split a name are tried.
 const ATTEMPTS: usize = 256;
 
+/// A part of a computed label such as `"web-\(name)"`.
 #[derive(Clone, Debug)]
 pub(super) enum LabelPiece {
     Text(String),
@@ -21,7 +22,8 @@ pub(super) struct NeededText {
     pub text: String,
 }
 
-/// The texts for the unknown pieces with which the pieces spell a name, if there are any.
+/// Finds texts for the unknown pieces so that all pieces together spell `name`. Returns `None` if
+/// it finds none within a fixed number of attempts.
 pub(super) fn solve(pieces: &[LabelPiece], name: &str) -> Option<Vec<NeededText>> {
     let mut attempts = ATTEMPTS;
     solve_within(pieces, name, &mut attempts)
@@ -41,6 +43,7 @@ fn solve_within(
         [LabelPiece::Unknown(expr, env), rest @ ..] => (*expr, *env, rest),
     };
 
+    // The unknown piece can end wherever the next piece can start.
     let ends: Vec<usize> = match rest.first() {
         None => vec![name.len()],
         Some(LabelPiece::Text(next)) => name

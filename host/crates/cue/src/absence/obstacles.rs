@@ -14,6 +14,7 @@ use crate::{Map, Node};
 /// An index into the obstacles of a search.
 pub(super) type ObstacleId = usize;
 
+/// The reason why some code has not been unified with a node.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Obstacle {
     /// An `if` clause that is false.
@@ -22,7 +23,7 @@ pub(super) enum Obstacle {
     Attempt { expr: ExprId, env: FrameId },
     /// A `for` clause, which has no iteration beyond the members of its source.
     Loop(LoopObstacle),
-    /// The `else` of a comprehension that has yielded something.
+    /// The `else` of a comprehension, which is unused because the clauses have yielded something.
     Fallback { id: ComprehensionId, env: FrameId },
     /// A branch that a node has not taken.
     Variant(VariantObstacle),
@@ -49,6 +50,7 @@ pub(super) struct VariantObstacle {
     pub branch: Branch,
 }
 
+/// Maps each struct literal that is the body of a comprehension to that comprehension.
 pub(super) fn comprehension_bodies(code: &Code) -> Map<StructId, ComprehensionId> {
     (0..)
         .zip(&code.comprehensions)
@@ -62,7 +64,7 @@ pub(super) fn comprehension_bodies(code: &Code) -> Map<StructId, ComprehensionId
 }
 
 impl AbsenceSearch<'_> {
-    /// Registers an obstacle, and returns the code behind it.
+    /// Registers an obstacle, and returns `expr` as the inactive code that the obstacle holds back.
     pub(super) fn code_behind(
         &mut self,
         obstacle: Obstacle,
@@ -93,7 +95,7 @@ impl AbsenceSearch<'_> {
         Ok(found)
     }
 
-    /// The struct literals of a node that the user has written, each with one frame only once.
+    /// The struct literals of a node that the user has written. Each frame appears only once.
     pub(super) fn written_literals(&self, node: Node) -> Vec<StructInfo> {
         let is_written = |info: &StructInfo| {
             let literal = self.program.code.struct_literal(info.literal);
@@ -151,6 +153,8 @@ impl AbsenceSearch<'_> {
         Ok(found)
     }
 
+    /// The obstacle that a clause is, if any. A loop always is one, since it could have had another
+    /// iteration. A condition or a `try` is one only if it `yields_nothing`.
     fn obstacle_in(
         &mut self,
         clause: LoweredClause,
@@ -179,6 +183,7 @@ impl AbsenceSearch<'_> {
         self.eval.graph.alias_frame(env, self.unknown, Label::NONE)
     }
 
+    /// The branches of disjunctions that a node has chosen.
     pub(super) fn taken_branches(&self, node: Node) -> Vec<ChosenBranch> {
         let state = self.eval.graph.state(node);
         state
@@ -215,8 +220,8 @@ impl AbsenceSearch<'_> {
             .collect()
     }
 
-    /// The disjunctions in the user's code that a node has decided. A fork meets each of them
-    /// again, in a frame of its own.
+    /// The disjunctions in the user's code that a node has decided. Each is listed once, although a
+    /// fork meets it again in a frame of its own.
     fn decided_disjunctions(&self, node: Node, taken: &[ChosenBranch]) -> Vec<Conjunct> {
         let graph = &self.eval.graph;
         let marks = [node, versions::canonical(graph, node)]

@@ -58,7 +58,7 @@ impl InactiveCode {
         }
     }
 
-    /// A part of this code.
+    /// A subexpression of this code, with the same obstacle and assumptions.
     fn part(&self, expr: ExprId, env: FrameId) -> Self {
         Self {
             expr,
@@ -79,11 +79,14 @@ pub(super) struct HostedCode {
 /// What some inactive code would add to one node.
 #[derive(Default)]
 pub(super) struct InactiveOutline {
+    /// The values of the fields whose labels are known.
     pub named: Map<Label, Vec<InactiveCode>>,
+    /// The fields whose labels are only partly known.
     pub computed: Vec<(Vec<LabelPiece>, InactiveCode)>,
     /// Elements whose positions depend on a comprehension.
     pub elements: Vec<InactiveCode>,
-    /// The values of optional fields, and of patterns, which have no label.
+    /// The values of optional and required fields with their labels, and those of patterns and
+    /// `...T` with `None`.
     pub constraints: Vec<(Option<Label>, InactiveCode)>,
     pub hosted: Vec<HostedCode>,
     /// Code that may add anything, such as a call of a function.
@@ -99,7 +102,8 @@ struct OutlineBuilder {
 }
 
 impl AbsenceSearch<'_> {
-    /// What a node would have if its inactive code ran, or that of the structs around it.
+    /// What a node would get if its own inactive code ran, and the inactive code of the structs
+    /// around it. The result is cached.
     pub(super) fn outline_of_node(&mut self, node: Node) -> Run<Rc<InactiveOutline>> {
         if let Some(known) = self.outlines.get(&node) {
             return Ok(Rc::clone(known));
@@ -132,6 +136,8 @@ impl AbsenceSearch<'_> {
         origins.map(|origin| graph.deref(origin.target)).collect()
     }
 
+    /// The inactive code of a node's parent that would declare or constrain the node, including the
+    /// parent's patterns that do not match the node's label.
     fn code_from_parent(&mut self, node: Node) -> Run<Vec<InactiveCode>> {
         let parent = self.eval.graph.node(node).parent;
         let label = self.eval.graph.node(node).label;
@@ -204,6 +210,7 @@ impl AbsenceSearch<'_> {
         Ok(found)
     }
 
+    /// Works out what some pieces of inactive code would together add to one node.
     pub(super) fn outline_of(&mut self, code: &[InactiveCode]) -> Run<InactiveOutline> {
         let mut outliner = OutlineBuilder::default();
         for one in code {
@@ -213,7 +220,8 @@ impl AbsenceSearch<'_> {
         Ok(outliner.outline)
     }
 
-    /// `holder` is the label of the field that has the code as its value, if that is known.
+    /// Adds what `code` would declare to an outline. `holder` is the label of the field that has
+    /// the code as its value, or `Label::NONE` if that is not known.
     fn add_code(&mut self, to: &mut OutlineBuilder, code: &InactiveCode, holder: Label) -> Run<()> {
         self.nested(|search| match code.expr.term() {
             Term::Expr => search.add_expression(to, code, holder),
@@ -225,6 +233,8 @@ impl AbsenceSearch<'_> {
         })
     }
 
+    /// Adds a source expression to an outline, through its operands and references. Code whose
+    /// result cannot be foreseen is listed as opaque.
     fn add_expression(
         &mut self,
         to: &mut OutlineBuilder,
@@ -264,6 +274,7 @@ impl AbsenceSearch<'_> {
         Ok(())
     }
 
+    /// Adds the conjuncts of the node that `code` refers to, unless they have been added already.
     fn add_target(
         &mut self,
         to: &mut OutlineBuilder,
@@ -285,6 +296,8 @@ impl AbsenceSearch<'_> {
         Ok(())
     }
 
+    /// Adds the declarations of a struct literal to an outline. A literal with `@host` is listed as
+    /// hosted instead.
     fn add_struct(
         &mut self,
         to: &mut OutlineBuilder,
@@ -321,7 +334,8 @@ impl AbsenceSearch<'_> {
         Ok(())
     }
 
-    /// `code` has the frame of the struct that the declaration is in.
+    /// Adds one declaration of a struct literal to an outline. `code` has the frame of that
+    /// literal.
     fn add_declaration(
         &mut self,
         to: &mut OutlineBuilder,
@@ -368,6 +382,8 @@ impl AbsenceSearch<'_> {
         Ok(())
     }
 
+    /// Adds the elements of a list literal to an outline. Those after a comprehension have no known
+    /// index.
     fn add_list(&mut self, to: &mut OutlineBuilder, code: &InactiveCode, list: ListId) -> Run<()> {
         let program = Arc::clone(&self.program);
         let mut has_fixed_positions = true;
@@ -455,6 +471,7 @@ impl AbsenceSearch<'_> {
         }
     }
 
+    /// The value of a field or element of `code`, as inactive code.
     fn code_of_slot(&mut self, code: &InactiveCode, slot: Slot, label: Label) -> InactiveCode {
         let env = self.env_of_slot(slot, code.env, label);
         code.part(slot.value, env)
@@ -516,7 +533,7 @@ impl InactiveOutline {
     }
 }
 
-/// The code in an outline that would apply to a field if something else declared it.
+/// The code in an outline that would apply to the field `label` if other code declared the field.
 pub(super) fn code_constraining(outline: &InactiveOutline, label: Label) -> Vec<InactiveCode> {
     let is_data = label.is_regular() || label.is_index();
     outline

@@ -34,6 +34,7 @@ impl ReasonPrefix {
         }
     }
 
+    /// `span`, followed by the places that the prefix names.
     fn places_with(&self, span: Span) -> Vec<Span> {
         [&[span], self.spans.as_slice()].concat()
     }
@@ -50,7 +51,8 @@ enum MissingMember {
 }
 
 impl AbsenceSearch<'_> {
-    /// With a `verb`, each reason starts by saying where the inactive code would do that.
+    /// Explains the obstacle of each piece of code. With a `verb` such as "set", each explanation
+    /// starts with "it would be set at main.cue:4, but".
     pub(super) fn explain_obstacles(
         &mut self,
         reasons: &[InactiveCode],
@@ -70,6 +72,7 @@ impl AbsenceSearch<'_> {
         Ok(())
     }
 
+    /// Adds a finding about the obstacle that holds `code` back, with its causes as substeps.
     pub(super) fn explain_obstacle(&mut self, code: &InactiveCode, lead: &ReasonPrefix) -> Run<()> {
         match self.obstacle_of(code) {
             Some(Obstacle::Condition { condition, env }) => {
@@ -95,6 +98,7 @@ impl AbsenceSearch<'_> {
         }
     }
 
+    /// Reports that a condition has the value `outcome`, and explains the values that it reads.
     pub(super) fn explain_condition(
         &mut self,
         condition: ExprId,
@@ -113,6 +117,7 @@ impl AbsenceSearch<'_> {
         self.with_substeps(|search| search.explain_expression(condition, env, &Interest::Members))
     }
 
+    /// Reports that a `try` clause has missed a field, and explains its expression.
     fn explain_attempt(&mut self, expr: ExprId, env: FrameId, lead: &ReasonPrefix) -> Run<()> {
         let span = self.span(expr);
         let text = format!(
@@ -124,6 +129,7 @@ impl AbsenceSearch<'_> {
         self.with_substeps(|search| search.explain_expression(expr, env, &Interest::Place))
     }
 
+    /// Reports that the `else` of a comprehension is unused, and explains the first clause.
     fn explain_fallback(
         &mut self,
         id: ComprehensionId,
@@ -153,6 +159,7 @@ impl AbsenceSearch<'_> {
         })
     }
 
+    /// Reports that a computed label no longer gives the missing name, and explains its operands.
     fn explain_other_name(&mut self, label: ExprId, env: FrameId, lead: &ReasonPrefix) -> Run<()> {
         let span = self.span(label);
         let quoted = self.quote_unless_secret(label, env)?;
@@ -165,6 +172,8 @@ impl AbsenceSearch<'_> {
         self.with_substeps(|search| search.explain_expression(label, env, &Interest::Place))
     }
 
+    /// Reports which member the source of a loop lacks, and explains why. `needed` holds the texts
+    /// with which the loop would have given the missing name.
     fn explain_loop(
         &mut self,
         obstacle: LoopObstacle,
@@ -238,6 +247,8 @@ impl AbsenceSearch<'_> {
         })
     }
 
+    /// Works out which member the source `over` of a loop would need in order to give the `needed`
+    /// texts.
     fn lacking_in(
         &mut self,
         over: Node,
@@ -269,6 +280,8 @@ impl AbsenceSearch<'_> {
         }
     }
 
+    /// Reports why a node has not taken a branch of a disjunction: either nothing selects the
+    /// branch, or it has an error.
     fn explain_variant(&mut self, variant: VariantObstacle, lead: &ReasonPrefix) -> Run<()> {
         let VariantObstacle {
             node,
@@ -345,7 +358,8 @@ impl AbsenceSearch<'_> {
         })
     }
 
-    /// If a field is not allowed, the slip may as well be in the struct that should allow it.
+    /// If the error is that a field is not allowed, names the closed struct, since the mistake may
+    /// as well be there.
     fn name_refusing_struct(&mut self, error: BottomId, conflict: &[Span]) {
         let graph = &self.eval.graph;
         let reason_of = |error: BottomId| graph.bottom_data(error).map(|data| &data.reason);
@@ -375,7 +389,8 @@ impl AbsenceSearch<'_> {
         }
     }
 
-    /// The branch of an `or` is an element of a list, which is written somewhere else.
+    /// Where a branch is written. The branch of an `or` is an element of a list, which may be
+    /// written elsewhere than the call.
     fn span_of_branch(&self, variant: VariantObstacle) -> Span {
         let graph = &self.eval.graph;
         let whole = self.span(self.written_disjunction(variant.disjunction.expr));
@@ -404,7 +419,8 @@ impl AbsenceSearch<'_> {
         Ok(conflicting.is_some_and(|other| versions::same_node(graph, graph.deref(other), field)))
     }
 
-    /// The field of the chosen value that corresponds to the one with the error in a lost variant.
+    /// The field of the `chosen` value that has the same path as the field with `error` in a lost
+    /// variant.
     fn field_with_conflict(&mut self, chosen: Node, error: BottomId) -> Run<Option<Node>> {
         let graph = &self.eval.graph;
         let failed = graph.bottom_data(error).map_or(NO_NODE, |data| data.node);
@@ -426,8 +442,8 @@ impl AbsenceSearch<'_> {
         Ok(Some(field))
     }
 
-    /// Names the definition that is taken in place of a valid variant. It may have lost the field
-    /// that used to rule it out.
+    /// Names the definition that is taken in place of a valid variant. That definition may have
+    /// lost the field that used to rule it out.
     fn name_chosen_variant(&mut self, lost: VariantObstacle) -> Run<()> {
         let disjunction = self.written_disjunction(lost.disjunction.expr);
         let chosen = self.taken_branches(lost.node).into_iter().find(|choice| {

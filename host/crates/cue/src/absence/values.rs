@@ -61,6 +61,8 @@ enum PartRole {
 }
 
 impl AbsenceSearch<'_> {
+    /// Adds a finding with the value of a field and the places that set it, with the causes of that
+    /// value as substeps. `name` is how the text refers to the field.
     pub(super) fn describe_field(
         &mut self,
         field: Node,
@@ -70,7 +72,8 @@ impl AbsenceSearch<'_> {
         self.nested(|search| search.describe(field, name, Secrecy::Public, NOWHERE, interest))
     }
 
-    /// `reader` is the reference that has led to the field, and `secrecy` that of the way there.
+    /// Like [`Self::describe_field`], for a field that the reference at `reader` has led to.
+    /// `secrecy` is the secrecy of what was read on the way. Each field is described only once.
     pub(super) fn describe(
         &mut self,
         field: Node,
@@ -190,6 +193,7 @@ impl AbsenceSearch<'_> {
         Ok(Some(format!("[{}]", shown.join(", "))))
     }
 
+    /// A value in a few words: a scalar itself, and a list or struct by its size.
     fn shown_value(&self, value: Operand, secrecy: Secrecy) -> String {
         let graph = &self.eval.graph;
         let node = match value {
@@ -208,7 +212,8 @@ impl AbsenceSearch<'_> {
         }
     }
 
-    /// Follows the parts of a field that are not written out.
+    /// Explains the parts of a field that are not plain literals: computations, references that
+    /// supply the value, lists, and a default that is in effect.
     fn explain_sources(
         &mut self,
         parts: &[FieldPart],
@@ -258,6 +263,7 @@ impl AbsenceSearch<'_> {
         })
     }
 
+    /// Explains why a struct has no more fields, unless only its place is of interest.
     fn explain_struct(&mut self, node: Node, interest: &Interest) -> Run<()> {
         if *interest == Interest::Place {
             return Ok(());
@@ -309,7 +315,8 @@ impl AbsenceSearch<'_> {
         Ok(is_excluded || !setters.is_empty())
     }
 
-    /// Says where a field could be set that only has the type or the default at `declaration`.
+    /// Says where a field could be set, given that it only has the type or the default at
+    /// `declaration`.
     pub(super) fn explain_unset(&mut self, field: Node, declaration: Span) -> Run<()> {
         let graph = &self.eval.graph;
         let missing = &self.eval.missing;
@@ -373,7 +380,8 @@ impl AbsenceSearch<'_> {
         self.on_distinct_lines(&places)
     }
 
-    /// Explains the true conditions under which a field is set, unless its reader is under them too.
+    /// Explains the true conditions under which a field is set, unless its reader is under them
+    /// too.
     fn explain_guards(&mut self, parts: &[FieldPart], reader: Span) -> Run<()> {
         let program = Arc::clone(&self.program);
         for part in parts.iter().filter(|part| part.role <= PartRole::Reference) {
@@ -404,8 +412,9 @@ impl AbsenceSearch<'_> {
         Ok(())
     }
 
-    /// Whether an iteration is all that declares a struct around the missing resource. The resource
-    /// needs the conditions of that iteration to be true, so they are no reason for its absence.
+    /// Whether one iteration is the only code that declares a struct around the missing resource.
+    /// The resource needs the conditions of that iteration to be true, so they are no reason for
+    /// its absence.
     fn alone_declares_path(&self, id: ComprehensionId, env: FrameId) -> bool {
         let is_in_iteration = |conjunct: &Conjunct| {
             self.enclosing_comprehensions(conjunct.env)
@@ -440,7 +449,8 @@ impl AbsenceSearch<'_> {
         let parts = self.parts_of(field);
         let is_set = parts.iter().any(|part| part.role <= PartRole::Computed);
 
-        // A type or a default says nothing about a value that is set, unless the command line sets it.
+        // A type or a default says nothing about a value that is set, unless the command line sets
+        // it.
         let is_in_file = |part: &FieldPart| self.is_in_file(self.span(part.expr));
         let keeps_types = !is_set || !parts.iter().all(is_in_file);
         let mut places: Vec<Span> = parts
@@ -501,6 +511,8 @@ impl AbsenceSearch<'_> {
         parts
     }
 
+    /// Classifies an expression by its syntax. The caller has already taken `&` and struct literals
+    /// apart.
     fn role_of(&self, expr: ExprId) -> PartRole {
         let code = &self.program.code;
         match code.expr(expr) {

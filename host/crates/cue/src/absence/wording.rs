@@ -25,11 +25,12 @@ const COMMAND_LINE: &str = "-t ";
 
 const HIDDEN: &str = "hidden";
 
+/// How much of a value may be shown, from all of it to nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Secrecy {
     Public,
-    /// It comes from an answer of the host. A plan shows such strings only where they change an
-    /// object, since a provider does not mark every secret that it reads.
+    /// The value comes from an answer of the host. A plan shows such strings only where they change
+    /// an object, since a provider does not mark every secret that it reads.
     Answered,
     Secret,
 }
@@ -44,7 +45,8 @@ pub(super) fn secrecy_of(trace: Trace) -> Secrecy {
     }
 }
 
-/// The strings in marked fields. The field that such a string was copied from has no mark.
+/// The strings that marked fields have as their values. They must be recognised by their text,
+/// because the field that such a string was copied from has no mark.
 pub(super) fn secret_texts(eval: &Evaluator) -> Set<Text> {
     let mut found = Set::default();
     for node in (0..).map(Node).take(eval.graph.node_count()) {
@@ -63,6 +65,7 @@ pub(super) fn span_contains(outer: Span, inner: Span) -> bool {
 }
 
 impl AbsenceSearch<'_> {
+    /// Adds a step to the explanation at the current depth, unless the explanation is full.
     pub(super) fn add_finding(&mut self, kind: FindingKind, text: String, spans: &[Span]) {
         self.push(kind, text, None, spans);
     }
@@ -92,11 +95,12 @@ impl AbsenceSearch<'_> {
         });
     }
 
+    /// Whether the explanation has reached its limit of steps or of depth.
     pub(super) fn is_full(&self) -> bool {
         self.draft.findings.len() >= MOST_FINDINGS || self.draft.depth > MAXIMUM_DEPTH
     }
 
-    /// Adds steps that explain the last one.
+    /// Runs `explain` one level deeper, so that the steps it adds explain the last step.
     pub(super) fn with_substeps(&mut self, explain: impl FnOnce(&mut Self) -> Run<()>) -> Run<()> {
         if self.is_full() {
             return Ok(());
@@ -111,6 +115,7 @@ impl AbsenceSearch<'_> {
         spans::of_expr(&self.eval.graph, expr)
     }
 
+    /// Whether a span is in code that the user can open, as opposed to generated code.
     pub(super) fn is_written(&self, span: Span) -> bool {
         self.surroundings.sources.get(span.file).is_some() && (self.surroundings.is_written)(span)
     }
@@ -121,7 +126,7 @@ impl AbsenceSearch<'_> {
         source.is_some_and(|source| !source.path().to_string_lossy().starts_with(COMMAND_LINE))
     }
 
-    /// `main.cue:4`, or `-t stage`.
+    /// A span as the user sees it: `main.cue:4`, or `-t stage`.
     pub(super) fn place(&self, span: Span) -> String {
         match self.surroundings.sources.locate(span) {
             Some((source, position)) if self.is_in_file(span) => {
@@ -132,6 +137,7 @@ impl AbsenceSearch<'_> {
         }
     }
 
+    /// Keeps only the first span of each line.
     pub(super) fn on_distinct_lines(&self, spans: &[Span]) -> Vec<Span> {
         let mut lines = Set::default();
         let mut spans = spans.to_vec();
@@ -139,6 +145,7 @@ impl AbsenceSearch<'_> {
         spans
     }
 
+    /// The distinct places of some spans, separated by commas.
     pub(super) fn places(&self, spans: &[Span]) -> String {
         let distinct = self.on_distinct_lines(spans);
         let places: Vec<String> = distinct.iter().map(|span| self.place(*span)).collect();
@@ -171,6 +178,8 @@ impl AbsenceSearch<'_> {
         self.quote_span(self.span(expr))
     }
 
+    /// The source text of a span in backticks. `None` if it is long, has several lines, or could
+    /// reveal a secret.
     pub(super) fn quote_span(&self, span: Span) -> Option<String> {
         let source = self.surroundings.sources.get(span.file)?;
         let text = source.text().get(span.start as usize..span.end as usize)?;
@@ -195,7 +204,8 @@ impl AbsenceSearch<'_> {
         })
     }
 
-    /// A struct that is written in place may have sensitive fields, so only references are quoted.
+    /// How a step refers to an expression. Only references are quoted, because a struct that is
+    /// written in place may have sensitive fields.
     pub(super) fn name_of_expression(&self, expr: ExprId) -> String {
         match self.quote(expr) {
             Some(quoted) if self.program.code.is_reference(expr) => quoted,
@@ -233,6 +243,7 @@ impl AbsenceSearch<'_> {
         }
     }
 
+    /// A scalar as a step shows it, or a placeholder if `secrecy` or its text forbids that.
     pub(super) fn shown_scalar(&self, scalar: Scalar, secrecy: Secrecy) -> String {
         let text = self.text_in_name(scalar);
         match scalar {
@@ -246,8 +257,8 @@ impl AbsenceSearch<'_> {
         }
     }
 
-    /// A part of a secret is a secret. The root of a package is exempt, because one loop over a
-    /// secret marks it as a whole.
+    /// The secrecy of a node's value. A part of a secret is a secret too. A mark on the root of a
+    /// package does not count, because one loop over a secret marks the root as a whole.
     pub(super) fn secrecy_of_node(&self, node: Node) -> Secrecy {
         let graph = &self.eval.graph;
         let tracer = &self.eval.tracer;
@@ -311,6 +322,7 @@ impl AbsenceSearch<'_> {
     }
 }
 
+/// A text in quotes, cut off after [`LONGEST_QUOTE`] characters.
 fn shortened(text: &str) -> String {
     match text.char_indices().nth(LONGEST_QUOTE) {
         Some((end, _)) => format!("{}…", quote(text.get(..end).unwrap_or_default())),

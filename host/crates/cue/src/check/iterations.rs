@@ -15,10 +15,11 @@ pub(crate) struct Rule {
     pub env: FrameId,
 }
 
-/// The frame of an iteration, and the number of clauses that it has passed. If that is not all of
-/// them, the next one depends on an unknown.
+/// The frame of an iteration, and the number of clauses that the iteration has passed. If it has
+/// not passed them all, the next clause depends on an unknown.
 pub(crate) type Iteration = (FrameId, usize);
 
+/// The iterations of every [`Rule`] that has run.
 #[derive(Default)]
 pub(crate) struct Iterations {
     all: Vec<Iteration>,
@@ -50,6 +51,7 @@ impl Iterations {
             .find(|rule| self.index.contains_key(rule))
     }
 
+    /// The recorded iterations of a rule that [`Self::rule_of`] has returned.
     pub fn of(&self, rule: Rule) -> Vec<Iteration> {
         let ranges = self.index.get(&rule).into_iter().flatten();
         ranges
@@ -63,14 +65,15 @@ impl Iterations {
     }
 }
 
-/// A frame and those around it, without `end` and those around that.
+/// Iterates from `frame` outwards through the enclosing scopes, and stops before `end`.
 pub(crate) fn frames(graph: &Graph, frame: FrameId, end: FrameId) -> impl Iterator<Item = FrameId> {
     std::iter::successors(Some(frame), |at| Some(graph.frame(*at).up))
         .take_while(move |at| *at != end && *at != FrameId::NONE)
 }
 
-/// Whether the body of a comprehension has added to a node since that was `seen`, directly or
-/// through references. With a frame, only the iterations `within` it count.
+/// Whether the body of the comprehension `id` has added to `node` since a read saw `seen` there,
+/// directly or through references. If `within` is given, only the iterations inside that frame
+/// count.
 pub(crate) fn is_set_by(
     graph: &Graph,
     node: Node,
@@ -87,6 +90,7 @@ pub(crate) fn is_set_by(
         let mut around = frames(graph, conjunct.env, FrameId::NONE);
         within.is_none_or(|frame| around.any(|at| versions::same_frame(graph, at, frame)))
     };
+
     // A reference that the body embeds is not among the conjuncts of the node that follows it.
     let is_referrer = |at: Node| {
         let all = graph.node(at).conjuncts.iter();
@@ -100,6 +104,7 @@ pub(crate) fn is_set_by(
         is_inside(conjunct.expr) && is_within(conjunct)
             || references.any(|link| is_inside(link.expr) && is_referrer(link.at))
     };
+
     let node = graph.deref(node);
     let mut holders = graph.data_arcs(node);
     match seen {

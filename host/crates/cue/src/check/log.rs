@@ -8,6 +8,7 @@ use crate::graph::{FrameId, Graph, NO_NODE, TaskCode};
 use crate::intern::Label;
 use crate::{Map, Node};
 
+/// Every read that [`super`] has to repeat on the final values.
 #[derive(Default)]
 pub(crate) struct Log {
     pub iterations: Iterations,
@@ -26,14 +27,17 @@ pub(crate) struct Log {
     /// How many reads [`Self::take_news`] has seen, and their positions by [`Read::key`].
     checked: usize,
     positions: Map<(Node, Label), Vec<usize>>,
-    /// The positions of those whose nodes have been worked on since.
+    /// The positions of the checked reads whose nodes have changed since.
     due: Vec<usize>,
 }
 
-/// What [`Log::end`] restores.
+/// The state of the enclosing work, which [`Log::end`] restores: the number of pending reads, the
+/// code and the frame.
 pub(crate) struct OuterWork(usize, Option<TaskCode>, FrameId);
 
 impl Log {
+    /// Starts recording the reads of nested work that runs `code`. Pass the result to
+    /// [`Self::end`].
     pub fn begin(&mut self, code: Option<TaskCode>) -> OuterWork {
         OuterWork(
             self.pending.len(),
@@ -42,6 +46,8 @@ impl Log {
         )
     }
 
+    /// Returns to the enclosing work. The reads of the nested work are kept only if it
+    /// `is_finished`.
     #[inline]
     pub fn end(&mut self, OuterWork(start, code, frame): OuterWork, is_finished: bool) {
         (self.code, self.frame) = (code, frame);
@@ -64,6 +70,7 @@ impl Log {
         }
     }
 
+    /// Notes that `reader` has seen `seen` in `node`.
     pub fn record(&mut self, reader: Node, node: Node, seen: Seen) {
         let origin = self.origin(reader);
         self.pending.push(Read { node, seen, origin });
@@ -80,12 +87,14 @@ impl Log {
             .map(|read| read.node)
     }
 
+    /// Remembers which clause an operand was created for, if a comprehension is running.
     pub fn note_operand(&mut self, reader: Node, operand: Node) {
         if let Some(TaskCode::Comprehension(_)) = self.code {
             self.operands.insert(operand, self.origin(reader));
         }
     }
 
+    /// Remembers that the running work of `reader` uses the `let` whose node is `binding`.
     pub fn note_let(&mut self, reader: Node, binding: Node) {
         let entry = (binding, self.origin(reader));
         if reader != NO_NODE && self.recent_uses.last() != Some(&entry) {

@@ -34,7 +34,8 @@ impl Summary {
         }
     }
 
-    /// An unfinished or unknown value cannot be compared yet, and a failed one has its own error.
+    /// Whether this earlier summary still fits a node. An unfinished or unknown value cannot be
+    /// compared yet, and a failed value has its own error, so these count as fitting.
     fn describes(self, graph: &Graph, node: Node) -> bool {
         let data = graph.node(chosen(graph, node));
         match (self, Self::of(graph, node)) {
@@ -58,7 +59,8 @@ pub(crate) enum Seen {
     Valid,
     /// It had this many conjuncts, which the reader has copied. A subscriber gets them all.
     Conjuncts(usize),
-    /// It was unified with the body of a condition or a loop, or with the value of a computed label.
+    /// It was unified with the body of a condition or a loop, or with the value of a computed
+    /// label.
     Body(ExprId),
 }
 
@@ -71,6 +73,7 @@ pub(crate) struct Origin {
     pub frame: FrameId,
 }
 
+/// One observation: the work at `origin` has found `seen` to be true of `node`.
 #[derive(Clone, Copy)]
 pub(crate) struct Read {
     pub node: Node,
@@ -87,7 +90,8 @@ impl Read {
         }
     }
 
-    /// The node that is no longer what was seen.
+    /// Repeats the read on the current values. Returns the node that differs from what was seen, or
+    /// `None` if the read still holds.
     pub fn difference(&self, graph: &Graph) -> Option<Node> {
         let node = match final_version(graph, self.node, self.origin.reader) {
             Ok(node) => node,
@@ -132,7 +136,8 @@ impl Read {
             .then_some(node)
     }
 
-    /// `skipped` is the code that has made the node unknown.
+    /// The error for a read that no longer holds because of the node `changed`. If skipped code has
+    /// made that node unknown, `skipped` is the span of the code.
     pub fn error(&self, graph: &Graph, changed: Node, skipped: Option<Span>) -> Diagnostic {
         let path = Some(paths::path(graph, changed)).filter(|path| !path.is_empty());
         let name = path.as_deref().unwrap_or("a value");
@@ -173,7 +178,8 @@ pub(crate) fn chosen(graph: &Graph, node: Node) -> Node {
     graph.default_node(node).unwrap_or(node)
 }
 
-/// Code inside a value sees its own variant, and other code the default one.
+/// The version of a node that `reader` sees. Code inside a value sees its own variant, and other
+/// code sees the default variant.
 fn visible(graph: &Graph, node: Node, reader: Node) -> Node {
     if !graph.is_variant_or_choice(node) {
         return node;
@@ -187,7 +193,8 @@ fn visible(graph: &Graph, node: Node, reader: Node) -> Node {
     }
 }
 
-/// The node that a reader would now find at the path of `node`, or the one where that path ends.
+/// The node that `reader` would now find at the path of `node`. If the path no longer exists, the
+/// error is the last node on it that does.
 fn final_version(graph: &Graph, node: Node, reader: Node) -> Result<Node, Node> {
     let named = |at: &Node| graph.node(*at).label != Label::NONE;
     let parents = graph.ancestors(node).take_while(named);

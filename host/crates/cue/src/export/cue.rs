@@ -32,6 +32,7 @@ pub fn evaluated(tree: &Tree, options: Options, files: &[ast::File]) -> String {
         is_schema: false,
         lets: DeclaredLets::of(files),
     };
+
     let tree = tree.decided();
     match (&tree.content, writer.visible(tree).next()) {
         (Content::Struct, _) => {
@@ -55,6 +56,7 @@ pub fn evaluated(tree: &Tree, options: Options, files: &[ast::File]) -> String {
             out.push('\n');
         }
     }
+
     let text = super::with_bottoms(
         &lay_out(&format!("{}{out}", imports(&out, files))).replace('\t', "    "),
     );
@@ -66,15 +68,18 @@ pub fn evaluated(tree: &Tree, options: Options, files: &[ast::File]) -> String {
     }
 }
 
-/// The import declaration for the packages of the files that a text refers to.
+/// The import declaration that `text` needs for the packages that it refers to, or an empty string.
+/// The imports are copied from `files`.
 fn imports(text: &str, files: &[ast::File]) -> String {
     if files.iter().all(|file| file.imports().next().is_none()) {
         return String::new();
     }
+
     let mut sources = pravo_diag::SourceMap::new();
     let file = sources.add("value", text);
     let parsed = any_version::parse_file(&sources, file);
     let used = names::undeclared(parsed.file);
+
     let mut lines: Vec<String> = Vec::new();
     for name in used {
         let specs = files.iter().flat_map(ast::File::imports);
@@ -89,6 +94,7 @@ fn imports(text: &str, files: &[ast::File]) -> String {
             lines.push(line);
         }
     }
+
     match lines.as_slice() {
         [] => String::new(),
         [only] => format!("import {only}\n\n"),
@@ -128,8 +134,8 @@ pub(super) fn written(tree: &Tree, is_schema: bool) -> String {
     out
 }
 
-/// Lays a text out; where it cannot be read (the words of an error, for instance), it is left as it
-/// is.
+/// Formats CUE text. Text that cannot be parsed, for example because it contains the message of an
+/// error, is returned unchanged.
 fn lay_out(text: &str) -> String {
     let mut sources = pravo_diag::SourceMap::new();
     let file = sources.add("value", text);
@@ -143,6 +149,7 @@ fn lay_out(text: &str) -> String {
     format_file(&parsed.file, text, Format::default())
 }
 
+/// Writes a [`Tree`] as CUE text without layout.
 struct ValueWriter {
     options: Options,
     is_schema: bool,
@@ -150,6 +157,7 @@ struct ValueWriter {
 }
 
 impl ValueWriter {
+    /// The fields of a tree that the options show. Hidden fields of other packages are never shown.
     fn visible<'t>(&self, tree: &'t Tree) -> impl Iterator<Item = &'t Field> + use<'t> {
         let all = self.options.all;
         tree.fields.iter().filter(move |field| {
@@ -162,6 +170,8 @@ impl ValueWriter {
         })
     }
 
+    /// Writes the visible fields of a struct, one per line. A schema also gets its patterns and
+    /// `...`.
     fn fields(&self, out: &mut String, tree: &Tree) {
         for field in self.visible(tree) {
             self.field(out, field);
@@ -189,8 +199,8 @@ impl ValueWriter {
         }
     }
 
-    /// The lets that a text refers to, of a struct that is declared at these spans, or of the
-    /// files.
+    /// The declarations of the `let`s that `text` refers to, among those of the struct literals at
+    /// `spans`. `None` stands for the top level of the files.
     fn lets(&self, spans: Option<&[Span]>, text: &str) -> String {
         if self.lets.is_empty() {
             return String::new();
@@ -220,6 +230,7 @@ impl ValueWriter {
         stacker::maybe_grow(128 * 1024, 1024 * 1024, || self.value_inside(out, tree));
     }
 
+    /// Writes a value together with its fields, in braces if it has any.
     fn value_inside(&self, out: &mut String, tree: &Tree) {
         let tree = if self.is_schema { tree } else { tree.decided() };
         let is_struct = matches!(tree.content, Content::Struct);
@@ -253,6 +264,7 @@ impl ValueWriter {
         }
     }
 
+    /// Writes a value without its fields.
     fn content(&self, out: &mut String, content: &Content) {
         match content {
             Content::Struct => out.push_str("{}"),
@@ -303,6 +315,8 @@ impl ValueWriter {
         }
     }
 
+    /// Writes bounds and validators joined by `&`, with type names such as `uint8` where they
+    /// apply.
     fn constraints(&self, out: &mut String, kinds: Kinds, constraints: &[Constraint]) {
         let Abbreviation {
             leading_types: mut parts,
@@ -325,6 +339,7 @@ impl ValueWriter {
     }
 }
 
+/// Writes an incomplete value as its source text, and any other error as `_|_` with its message.
 fn bottom(out: &mut String, problem: &Problem) {
     match &problem.source {
         Some(source) => out.push_str(source),

@@ -18,7 +18,8 @@ const MAXIMUM_DEPTH: usize = 400;
 /// seldom moved.
 const TYPICAL_LINE: usize = 64;
 
-/// From this many structs or lists in one, writing them takes longer than starting a thread.
+/// A value with at least this many structs or lists in it takes longer to write than a thread takes
+/// to start.
 const WIDE: usize = 256;
 
 /// How many parts of a wide value a thread takes at a time.
@@ -81,6 +82,7 @@ impl<'g> JsonWriter<'g> {
         }
     }
 
+    /// Appends the JSON of a node that is `depth` levels deep.
     fn value(&mut self, node: Node, depth: usize) -> Result<(), WriteFailure> {
         let concrete =
             shapes::concrete(self.graph, &self.order, node).ok_or(WriteFailure::NotConcrete)?;
@@ -106,6 +108,7 @@ impl<'g> JsonWriter<'g> {
         }
     }
 
+    /// Appends an object or an array between its brackets. A wide one is written by two threads.
     fn composite(
         &mut self,
         (open, close): (char, char),
@@ -151,9 +154,9 @@ impl<'g> JsonWriter<'g> {
         Ok(())
     }
 
-    /// Like [`Self::parts`]. This thread takes batches from the front and another from the back
-    /// until they meet, so neither waits long for the other, and this one writes everything if the
-    /// other cannot start.
+    /// Like [`Self::parts`], on two threads. This thread takes batches from the front and a helper
+    /// from the back until they meet, so neither waits long for the other. If the helper cannot
+    /// start, this thread writes everything.
     fn parts_on_two_threads(&mut self, parts: &[Node], depth: usize) -> Result<(), WriteFailure> {
         let taken = AtomicUsize::new(0);
         let take = |_: &&[Node]| taken.fetch_add(BATCH, Ordering::Relaxed) < parts.len();
@@ -169,6 +172,7 @@ impl<'g> JsonWriter<'g> {
                 .map(|batch| helper.batch(batch, depth))
                 .collect()
         };
+
         self.has_helper_thread = true;
         let (front, back) = std::thread::scope(|scope| {
             let thread = std::thread::Builder::new().spawn_scoped(scope, from_the_back);

@@ -14,12 +14,13 @@ use crate::syntax::ast::*;
 /// The lets of every struct that has some.
 #[derive(Debug, Default)]
 pub(super) struct DeclaredLets {
-    /// Names and values, by the struct that they stand in; `None` for a file.
+    /// The names and values of the `let`s, by the span of the struct that declares them. `None`
+    /// stands for the top level of the files.
     scopes: HashMap<Option<Span>, Vec<(String, Expression)>>,
 }
 
 impl DeclaredLets {
-    /// Those of files.
+    /// Collects the `let`s of some files, at any depth.
     pub fn of(files: &[File]) -> Self {
         let mut lets = Self::default();
         for file in files {
@@ -50,6 +51,8 @@ impl DeclaredLets {
         if all.is_empty() {
             return Vec::new();
         }
+
+        // A `let` that is used may refer to further ones.
         let mut wanted = undeclared(text);
         let mut used = vec![false; all.len()];
         while let Some(name) = wanted.pop() {
@@ -65,6 +68,7 @@ impl DeclaredLets {
                 }
             }
         }
+
         all.into_iter()
             .zip(used)
             .filter(|(_, used)| *used)
@@ -72,6 +76,8 @@ impl DeclaredLets {
             .collect()
     }
 
+    /// Records the `let`s among the declarations of the struct at `span`, and those in nested
+    /// structs.
     fn declarations<'d>(
         &mut self,
         span: Option<Span>,
@@ -95,6 +101,7 @@ impl DeclaredLets {
         }
     }
 
+    /// Records the `let`s of the struct literals in an expression.
     fn expression(&mut self, expression: &Expression) {
         stacker::maybe_grow(64 * 1024, 1024 * 1024, || match expression {
             Expression::Struct(node) => {

@@ -16,6 +16,8 @@ pub(super) struct ProblemReader<'a> {
 }
 
 impl<'a> ProblemReader<'a> {
+    /// The error of a node, with its causes. `spans` are those of the node's conjuncts, from which
+    /// an incomplete value gets its source text, and `depth` is the length of the node's path.
     pub fn problem(&self, node: Node, spans: &[Span], depth: usize) -> Problem {
         let code = self.session.error_code(node).map_or(Code::Eval, code_of);
         let causes = self
@@ -78,11 +80,13 @@ impl<'a> ProblemReader<'a> {
         (node, spans)
     }
 
+    /// The source text of a span.
     pub fn text(&self, span: Span) -> Option<&'a str> {
         let text = self.sources.get(span.file)?.text();
         text.get(span.start as usize..span.end as usize)
     }
 
+    /// Like [`Self::source`], for the node that a chain of plain references leads to.
     fn source_behind(&self, node: Node, spans: &[Span], depth: usize) -> Option<String> {
         let (node, spans) = self.behind_reference(node, spans);
         self.source(node, &spans, depth)
@@ -101,7 +105,8 @@ impl<'a> ProblemReader<'a> {
         (!parts.is_empty()).then(|| super::shown(&parts, depth))
     }
 
-    /// The text of an expression; where it uses the name of a pattern's label, with the label.
+    /// The source text of an expression of `node`. Each use of a pattern's alias, such as `N` in
+    /// `[N=string]: N`, is replaced by the label that it stands for.
     fn labelled(&self, node: Node, span: Span) -> Option<Cow<'_, str>> {
         let text = self.text(span)?;
         let uses = &self.session.program().code.pattern_labels;

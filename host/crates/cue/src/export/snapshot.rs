@@ -48,13 +48,14 @@ pub fn schema_of(
 /// The depth to which optional fields, patterns and element types are evaluated.
 const CONSTRAINT_DEPTH: usize = 60;
 
-/// How many times its own length a text takes while it is written: it is made, read, and laid out.
+/// How many times its own length a text takes in memory during an export, in which it is generated,
+/// parsed and formatted.
 pub(super) const TEXT_MEMORY_FACTOR: usize = 4;
 
 struct TreeBuilder<'a> {
     session: &'a mut Session,
     sources: &'a SourceMap,
-    /// How many bytes the tree takes so far, and the text that will be made of it.
+    /// The bytes that the tree takes so far, plus those of the text that will be made from it.
     held: usize,
     /// Whether `...` is recorded, with its type.
     is_schema: bool,
@@ -81,6 +82,8 @@ impl TreeBuilder<'_> {
         }
     }
 
+    /// Converts a node with everything below it, and charges the result to the session's budget.
+    /// `depth` is the node's distance from the top of the tree.
     fn node(&mut self, node: Node, depth: usize) -> Result<Tree, LimitExceeded> {
         if let Some(exceeded) = self.session.too_deep(node, depth) {
             return Err(exceeded);
@@ -91,11 +94,13 @@ impl TreeBuilder<'_> {
         Ok(tree)
     }
 
+    /// Converts a node by its shape, and adds its fields and its closedness.
     fn node_inside(&mut self, node: Node, depth: usize) -> Result<Tree, LimitExceeded> {
         if matches!(self.session.shape(node), Shape::Waiting) {
             // Fields of constraints and disjuncts may not be evaluated yet.
             self.session.evaluator().settle_now(node)?;
         }
+
         let spans = self.session.spans(node);
         let content = match self.session.shape(node) {
             Shape::Bottom => {
@@ -142,6 +147,7 @@ impl TreeBuilder<'_> {
         if matches!(tree.content, Content::Disjunction { .. }) {
             return Ok(tree);
         }
+
         self.fields(node, &mut tree, depth)?;
         if self.session.is_closed(node) {
             let has_ellipsis = self.is_schema
@@ -157,6 +163,7 @@ impl TreeBuilder<'_> {
         Ok(tree)
     }
 
+    /// Converts the elements of a list and, if it is `open`, the type of further elements.
     fn list(&mut self, node: Node, open: bool, depth: usize) -> Result<Content, LimitExceeded> {
         let mut elements = Vec::new();
         for arc in self.session.arcs(node) {
@@ -189,8 +196,8 @@ impl TreeBuilder<'_> {
         )
     }
 
-    /// The value of a pattern or of `...`. In a schema, one that fails, as a recursive one does,
-    /// shows its source.
+    /// Converts the value of a pattern or of `...`. In a schema, a value with an error, such as a
+    /// recursive type, is shown as its source text.
     fn constraint_value(&mut self, node: Node, depth: usize) -> Result<Tree, LimitExceeded> {
         let mut value = self.node(node, depth)?;
         if self.is_schema && has_final_error(&value) {
@@ -228,6 +235,8 @@ impl TreeBuilder<'_> {
         self.session.spans(node).iter().find_map(literal)
     }
 
+    /// Adds the fields and patterns of a node to its tree, including the optional fields that are
+    /// not set.
     fn fields(&mut self, node: Node, tree: &mut Tree, depth: usize) -> Result<(), LimitExceeded> {
         let mut arcs = self.session.arcs(node);
         let is_struct = match &tree.content {
@@ -238,6 +247,9 @@ impl TreeBuilder<'_> {
             }
             _ => false,
         };
+
+        // Merge the unset optional fields into the order of the others. A value that is not a
+        // struct can only have hidden fields and definitions.
         let braces = !matches!(tree.content, Content::Bottom(_));
         if (is_struct || braces) && depth < CONSTRAINT_DEPTH {
             let mut constraints = self.session.constraints(node)?;
@@ -256,6 +268,7 @@ impl TreeBuilder<'_> {
                 arcs.sort_by_key(|arc| place.get(&arc.label).copied().unwrap_or(usize::MAX));
             }
         }
+
         for arc in arcs {
             let class = match arc.class {
                 FieldClass::Regular => Class::Regular,
@@ -295,6 +308,7 @@ impl TreeBuilder<'_> {
                 attributes,
             });
         }
+
         let may_be_struct =
             matches!(&tree.content, Content::Kinds(kinds) if kinds.contains(Kinds::TOP));
         if (is_struct || may_be_struct) && depth < CONSTRAINT_DEPTH {
@@ -307,7 +321,7 @@ impl TreeBuilder<'_> {
         Ok(())
     }
 
-    /// Whether a hidden label belongs to another package than the one that is evaluated.
+    /// Whether a label is hidden and belongs to a package other than the main package.
     fn is_foreign(&self, label: crate::Label, class: Class) -> bool {
         let main = self
             .session
@@ -319,7 +333,7 @@ impl TreeBuilder<'_> {
             && self.session.label_package(label) != main
     }
 
-    /// The structs and lists that a value is compared with.
+    /// Converts the bounds `==x` and `!=x` of a node whose operands are structs or lists.
     fn equalities(&mut self, node: Node, depth: usize) -> Result<Vec<Constraint>, LimitExceeded> {
         let mut out = Vec::new();
         for (operator, target) in details::equalities(self.session.graph(), node) {
@@ -331,6 +345,8 @@ impl TreeBuilder<'_> {
         Ok(out)
     }
 
+    /// The content of a value that is not concrete: its bounds and validators, or only its kinds if
+    /// it has neither.
     fn constraint(
         &self,
         kinds: Kinds,
@@ -347,6 +363,7 @@ impl TreeBuilder<'_> {
             .filter_map(bound)
             .chain(equalities)
             .collect();
+
         let Validators {
             spans,
             arguments,
@@ -364,8 +381,9 @@ impl TreeBuilder<'_> {
             let evaluated = arguments
                 .get(at)
                 .and_then(|arguments| evaluated_call(written, arguments));
-            // A validator that is named only is called with the value alone; a function that is a
-            // value is no validator.
+
+            // A validator that is only named gets `()`. A function that is used as a value has no
+            // entry in `arguments`, and keeps its bare name.
             let is_function = arguments.get(at).is_none();
             let called = if is_function || written.contains('(') {
                 written.to_owned()
@@ -374,6 +392,7 @@ impl TreeBuilder<'_> {
             };
             constraints.push(Constraint::Validator(evaluated.unwrap_or(called).into()));
         }
+
         if constraints.is_empty() {
             Content::Kinds(kinds)
         } else {
@@ -381,6 +400,7 @@ impl TreeBuilder<'_> {
         }
     }
 
+    /// Converts the branches of a disjunction, with the defaults first.
     fn disjunction(
         &mut self,
         choices: Vec<(Choice, bool)>,

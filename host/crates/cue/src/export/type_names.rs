@@ -6,7 +6,8 @@ use super::tree::{Constraint, Content};
 use crate::syntax::ast;
 use crate::{Kinds, Number, Value};
 
-/// The kinds that a constraint leaves by itself; most functions are about one.
+/// The kinds that a constraint allows by itself, so that they need not be written. `all` are the
+/// kinds of the constrained value, which most validators are taken to imply.
 fn implied_kinds(constraint: &Constraint, all: Kinds) -> Kinds {
     let (operator, operand) = match constraint {
         Constraint::Bound { operator, operand } => (operator, operand),
@@ -46,11 +47,12 @@ fn implied_kinds(constraint: &Constraint, all: Kinds) -> Kinds {
     }
 }
 
+/// The kinds of all concrete values.
 fn everything() -> Kinds {
     Kinds(Kinds::SCALAR.0 | Kinds::LIST.0 | Kinds::STRUCT.0)
 }
 
-/// The names of number types of a fixed size, with their bounds.
+/// The names of the integer or float types of a fixed size, each with its least and greatest value.
 fn number_types(integers: bool) -> Vec<(&'static str, Number, Number)> {
     let power = |exponent: u32| num_bigint::BigInt::from(1) << exponent;
     let mut out = Vec::new();
@@ -145,6 +147,7 @@ pub(super) fn abbreviate(kinds: Kinds, constraints: &[Constraint]) -> Abbreviati
     } else {
         Vec::new()
     };
+
     let low = number_bound(&all, Operator::Greater, Operator::GreaterOrEqual);
     let high = number_bound(&all, Operator::Less, Operator::LessOrEqual);
     let zero = Number::Int(0);
@@ -166,6 +169,9 @@ pub(super) fn abbreviate(kinds: Kinds, constraints: &[Constraint]) -> Abbreviati
             }
         };
     };
+
+    // With both bounds, look for a type that has exactly this range. Otherwise the bounds come
+    // first, except for a `>=0` that `uint` expresses.
     let mut kept: Vec<usize> = (0..all.len())
         .filter(|at| *at != low.index && *at != high.index)
         .collect();
@@ -187,6 +193,7 @@ pub(super) fn abbreviate(kinds: Kinds, constraints: &[Constraint]) -> Abbreviati
             kept.insert(0, low.index);
         }
     }
+
     let rest = kept
         .into_iter()
         .filter_map(|at| all.get(at).copied())

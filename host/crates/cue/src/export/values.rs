@@ -73,6 +73,8 @@ pub fn concrete_node(session: &mut Session, node: Node) -> Result<Option<Value>,
     Ok(value)
 }
 
+/// Reads the concrete value of a node at `depth`, or returns `None` if a part is not concrete.
+/// `held` sums up the bytes that are charged to the session's budget.
 fn read_node(
     session: &mut Session,
     node: Node,
@@ -85,6 +87,7 @@ fn read_node(
     let Some(concrete) = session.concrete(node) else {
         return Ok(None);
     };
+
     let text = match &concrete {
         Concrete::Scalar(scalar) => session.graph().scalars.value(*scalar).size(),
         Concrete::Struct(fields) => fields
@@ -95,6 +98,7 @@ fn read_node(
     };
     *held += size_of::<Value>() + TEXT_MEMORY_FACTOR * (text + 4 * depth);
     session.hold(*held, node)?;
+
     let mut read_all = |nodes: &[Node]| -> Result<Option<Vec<Value>>, LimitExceeded> {
         stacker::maybe_grow(64 * 1024, 1024 * 1024, || {
             nodes
@@ -119,7 +123,7 @@ fn read_node(
 }
 
 impl Unfit {
-    /// The same, seen from one level above.
+    /// Puts `step`, a label or an index in brackets, in front of the path.
     fn below(self, step: &str) -> Self {
         let join = |path: String| match path.as_bytes().first() {
             None => step.to_owned(),
@@ -133,7 +137,7 @@ impl Unfit {
     }
 }
 
-/// Something that is not concrete.
+/// A part of a value that is not concrete.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Unfinished {
     /// Whether the value is incomplete or part of a reference cycle.
@@ -146,15 +150,15 @@ pub struct Unfinished {
     pub spans: Vec<Span>,
 }
 
-/// What is not concrete at and below a value, definitions, hidden and optional fields left out; at
-/// most [`MAXIMUM_FOUND`].
+/// Lists the parts of a value that are not concrete, up to about [`MAXIMUM_FOUND`]. Definitions,
+/// hidden fields and optional fields are skipped.
 pub fn unfinished(tree: &Tree) -> Vec<Unfinished> {
     let mut out = Vec::new();
     collect(tree, "", &mut out);
     out
 }
 
-/// After how many findings nobody reads on.
+/// The number of findings after which [`unfinished`] stops searching.
 pub const MAXIMUM_FOUND: usize = 1_000;
 
 fn collect(tree: &Tree, path: &str, out: &mut Vec<Unfinished>) {
@@ -163,6 +167,7 @@ fn collect(tree: &Tree, path: &str, out: &mut Vec<Unfinished>) {
     }
 }
 
+/// Appends the parts of the value at `path` that are not concrete to `out`.
 fn collect_inside(tree: &Tree, path: &str, out: &mut Vec<Unfinished>) {
     let tree = tree.decided();
     let mut add = |code: Code, message: String, spans: &[Span]| {
@@ -183,7 +188,7 @@ fn collect_inside(tree: &Tree, path: &str, out: &mut Vec<Unfinished>) {
         Content::Bottom(problem) if problem.code.is_incomplete() => {
             add(problem.code, problem.message.clone(), &problem.spans)
         }
-        // That is an error, with all that is in it.
+        // A final error is not merely unfinished, and neither is anything in it.
         Content::Bottom(_) => return,
         Content::Kinds(_) | Content::Constraints { .. } | Content::Disjunction { .. } => {
             add(
@@ -193,6 +198,7 @@ fn collect_inside(tree: &Tree, path: &str, out: &mut Vec<Unfinished>) {
             );
         }
     }
+
     for field in &tree.fields {
         if out.len() >= MAXIMUM_FOUND {
             return;

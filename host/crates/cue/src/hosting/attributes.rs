@@ -51,8 +51,8 @@ pub(crate) fn is_empty_open_list(graph: &Graph, node: Node) -> bool {
             .is_none_or(|list| list.length.is_none() && list.known == 0)
 }
 
-/// Whether a node refers to a field that only the host has a value for: an unset one, a computed
-/// one, or one of a view. That value is needed even if the node has members of its own.
+/// Whether a node refers to a field that only the host has a value for: an unset field, a computed
+/// field, or a field of a view. That value is needed even if the node has members of its own.
 pub(crate) fn extends_stand_in(graph: &Graph, node: Node) -> bool {
     let is_computed = |via: Node| via != NO_NODE && is_only_declared(graph, via);
     let is_stand_in = |via: Node| {
@@ -72,7 +72,8 @@ pub(crate) fn awaits_members(graph: &Graph, node: Node) -> bool {
         && !graph.finality.answered.contains(&node)
 }
 
-/// Whether the declaration `other` arrived through the field of `one`, which then does the asking.
+/// Whether the declaration `other` arrived through the field that `one` came through. That field
+/// then asks the host.
 pub(crate) fn forwards(graph: &Graph, one: ConjunctInfo, other: ConjunctInfo) -> bool {
     let via = if one.via == NO_NODE {
         None

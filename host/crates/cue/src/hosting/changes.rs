@@ -38,6 +38,7 @@ impl ValueSummary {
     }
 }
 
+/// The changes and the progress that the host has yet to be told about.
 #[derive(Default)]
 pub(crate) struct Changes {
     /// How many runs have ended. The host reads values between them.
@@ -46,7 +47,9 @@ pub(crate) struct Changes {
     settled_in: Vec<u32>,
     /// The nodes that got a conjunct in a later run, with their former value and that conjunct.
     reopened: Map<Node, (ValueSummary, Span)>,
+    /// The nodes that have changed after they settled, each with the code that changed it.
     changed: Vec<(Node, Span)>,
+    /// The nodes whose next progress the host wants to hear of.
     followed: Set<Node>,
     progressed: Vec<Node>,
 }
@@ -60,7 +63,8 @@ impl Changes {
         self.settled_in[index] = self.runs;
     }
 
-    /// Call this before a node gets a conjunct.
+    /// Call this before a node gets the conjunct `expr`. If the node had settled in an earlier run,
+    /// remembers its value, so that [`Self::end_run`] can tell whether it has changed.
     pub fn note_conjunct(&mut self, graph: &Graph, node: Node, expr: ExprId) {
         let run = self.settled_in.get(node.0 as usize);
         if graph.node(node).phase != Phase::Settled || run.is_none_or(|run| *run >= self.runs) {
@@ -78,6 +82,7 @@ impl Changes {
         self.changed.push((node, at));
     }
 
+    /// Ends a run. Each reopened node that has settled again is reported if its value differs.
     pub fn end_run(&mut self, graph: &Graph) {
         self.runs = self.runs.saturating_add(1);
         self.reopened.retain(|node, (before, at)| {

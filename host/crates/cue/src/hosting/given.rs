@@ -1,5 +1,5 @@
-//! Keeps track of *given data*: what the host hands to the code for checking, and what functions and
-//! loops derive from that. `rules::completion` keeps the code from adding to it.
+//! Keeps track of *given data*: what the host hands to the code for checking, and what functions
+//! and loops derive from that. `rules::completion` keeps the code from adding to it.
 
 use pravo_diag::FileId;
 
@@ -44,15 +44,18 @@ impl GivenData {
         }
     }
 
+    /// Whether an expression is a function's result that is derived from given data, or a part of
+    /// such a result.
     pub(crate) fn is_computed(&self, expr: ExprId) -> bool {
         self.computed.contains_key(&expr)
     }
 
+    /// Whether an expression is in the file that the host has written the data to.
     pub(crate) fn is_written(&self, graph: &Graph, expr: ExprId) -> bool {
         self.file == Some(graph.code().span(expr).file)
     }
 
-    /// Whether the data has a field, as opposed to only the code.
+    /// Whether a field comes from the given data, and not only from the code.
     pub(crate) fn has(&self, graph: &Graph, field: Node) -> bool {
         let mut conjuncts = graph.node(field).conjuncts.iter();
         self.copied_fields.contains(&field)

@@ -23,7 +23,7 @@ pub(crate) fn is_in_body(graph: &Graph, node: Node) -> bool {
     false
 }
 
-/// Whether a node is inside its owner, or inside an alias of the owner that is not part of another
+/// Whether a node is inside `owner`, or inside an alias of `owner` that is not part of another
 /// hosted node.
 pub(crate) fn is_own(graph: &Graph, node: Node, owner: Node) -> bool {
     let owner = graph.deref(owner);
@@ -60,8 +60,8 @@ pub(crate) fn owner_of_field(graph: &Graph, node: Node) -> Option<Node> {
     (!graph.has(owner, Flags::TEMPLATE | Flags::BINDING)).then_some(owner)
 }
 
-/// Whether a node is inside its owner or an alias of it. A copy that is a value in another body is
-/// no alias.
+/// Whether a node is inside `owner` or an alias of it. A copy of `owner` that is a value in another
+/// body does not count as an alias.
 pub(crate) fn is_inside(graph: &Graph, node: Node, owner: Node) -> bool {
     let is_alias = |at: Node| {
         let has_owner = graph.has(at, Flags::HOSTED)
@@ -83,6 +83,7 @@ fn is_in_hosted(graph: &Graph, node: Node) -> bool {
         .any(|at| graph.has(graph.deref(at), Flags::HOSTED))
 }
 
+/// The labels that lead to `node` from `owner`, or from the nearest alias of `owner` around it.
 pub(crate) fn path_below(graph: &Graph, owner: Node, node: Node) -> Vec<Label> {
     let mut path = Vec::new();
     let mut at = node;
@@ -113,6 +114,7 @@ pub(crate) fn host_kind(graph: &Graph, node: Node) -> Option<&str> {
     Some(graph.scalars.texts.get(kind))
 }
 
+/// Whether a node is hosted and its own owner, rather than an alias.
 pub(crate) fn is_nested_owner(graph: &Graph, node: Node) -> bool {
     let node = graph.deref(node);
     graph.has(node, Flags::HOSTED) && graph.state(node).and_then(|state| state.owner) == Some(node)

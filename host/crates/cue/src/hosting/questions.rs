@@ -65,9 +65,9 @@ pub(crate) struct Questions {
     by_field: Map<(Node, Vec<Label>), QuestionId>,
     /// Each open question with each of its waiters.
     waits: Set<(QuestionId, Node)>,
-    /// In the order of their answers.
+    /// The answered questions, in the order of their answers.
     answered: Vec<QuestionId>,
-    /// How many there were when the last answer arrived.
+    /// How many questions had been raised when the last answer arrived.
     before_last_answer: u32,
 }
 

@@ -8,8 +8,8 @@ use crate::{Node, Set};
 pub(super) struct SensitiveValues {
     /// The values of all fields and patterns that are declared as sensitive.
     values: Set<ExprId>,
-    /// The nodes that have one of them as their own conjunct, or from a definition. A copy of a
-    /// regular struct gets its mark by reading that.
+    /// The nodes that have such a value as their own conjunct, or from a definition. A copy of a
+    /// regular struct is not listed: it gets its mark by reading the original.
     declared: Set<Node>,
 }
 
@@ -26,7 +26,7 @@ impl SensitiveValues {
         self.values.is_empty()
     }
 
-    /// Notes that a node is unified with a conjunct.
+    /// Notes that a node is unified with a conjunct, which may declare the node as sensitive.
     pub(super) fn note(
         &mut self,
         graph: &Graph,
@@ -36,7 +36,8 @@ impl SensitiveValues {
         if !self.values.contains(&expr) || self.declared.contains(&node) {
             return;
         }
-        // Such a struct may be embedded in a larger one, and its fields have their own marks.
+        // A struct that lists its fields may be embedded in a larger struct, and those fields have
+        // their own marks.
         let is_part = graph.code().lists_its_fields(expr);
         let is_copy =
             graph.info(info).via != NO_NODE && matches!(graph.code().expr(expr), Expr::Struct(_));
@@ -51,8 +52,8 @@ impl SensitiveValues {
         }
     }
 
-    /// Whether a node, or a field around it, is declared as sensitive. Of a hosted node, only the
-    /// fields that the code sets are.
+    /// Whether a node, or a field around it, is declared as sensitive. Inside a hosted node, this
+    /// applies only to the fields that the code sets.
     pub(super) fn cover(&self, graph: &Graph, node: Node) -> bool {
         let is_written = |one: &Conjunct| graph.info(one.info).hosted == Hosted::No;
         if self.declared.is_empty()

@@ -49,13 +49,13 @@ impl Tracer {
         self.reads
     }
 
-    /// Starts recording for a nested task. Returns the reads of the outer one, for
+    /// Starts recording for a nested task. Returns the reads of the outer task, for
     /// [`Self::end_reads`].
     pub(crate) fn begin_reads(&mut self) -> TraceId {
         std::mem::take(&mut self.reads)
     }
 
-    /// Resumes the outer task. Returns the reads of the nested one.
+    /// Resumes recording for the outer task. Returns the reads of the nested task.
     pub(crate) fn end_reads(&mut self, outer: TraceId) -> TraceId {
         std::mem::replace(&mut self.reads, outer)
     }
@@ -201,7 +201,8 @@ impl Tracer {
         }
     }
 
-    /// Adds what the running task has read to an info, as a guard.
+    /// A copy of `info` with the reads of the running task added as a guard, or `info` itself if
+    /// the task has read nothing.
     pub(crate) fn guarded(&mut self, graph: &mut Graph, info: InfoId) -> InfoId {
         if self.reads() == TraceId::NONE {
             return info;
@@ -266,6 +267,7 @@ impl Tracer {
         }
     }
 
+    /// Like [`Self::note_open_at`], for the span of a comprehension.
     pub(crate) fn note_open(
         &mut self,
         graph: &mut Graph,
@@ -281,6 +283,8 @@ impl Tracer {
         }
     }
 
+    /// Records that the code at `span` may still add to a node, together with what the running task
+    /// has read.
     pub(crate) fn note_open_at(&mut self, graph: &mut Graph, node: Node, span: Span) {
         let trace = self.reads;
         graph.state_mut(node).open.push((span, trace));

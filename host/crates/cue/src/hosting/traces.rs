@@ -43,7 +43,7 @@ pub struct Trace {
     pub guards: QuestionSet,
     /// The marks of the values that were read.
     pub marks: Marks,
-    /// The marks of the conditions that it, or some of its fields, exist under.
+    /// The marks of the conditions under which the value, or some of its fields, exist.
     pub guard_marks: Marks,
 }
 
@@ -51,7 +51,8 @@ pub struct Trace {
 /// exist, such as a key of an unknown map.
 const POSSIBLE_ABSENCE: u32 = u32::MAX >> 1;
 
-/// The members of [`Trace::asks`] from this one on stand for incomplete code that was skipped.
+/// The members of [`Trace::asks`] from this number upwards stand for incomplete code that was
+/// skipped.
 const FIRST_FAILURE: u32 = 1 << 30;
 
 /// All traces of a session.
@@ -142,6 +143,7 @@ impl Traces {
         })
     }
 
+    /// The numbers of the incomplete code in a set, as they were passed to [`Self::of_failure`].
     pub fn failures(&self, set: QuestionSet) -> impl Iterator<Item = usize> {
         let members = self.sets.members_from_bit(set.0, FIRST_FAILURE.ilog2());
         members
@@ -150,12 +152,14 @@ impl Traces {
             .map(|id| (id - FIRST_FAILURE) as usize)
     }
 
+    /// Whether a trace depends on an unknown that may turn out not to exist.
     pub fn may_be_absent(&self, id: TraceId) -> bool {
         self.sets
             .members(self.get(id).asks.0)
             .contains(&POSSIBLE_ABSENCE)
     }
 
+    /// The trace of a value that depends on both `a` and `b`. Results are cached.
     pub fn union(&mut self, a: TraceId, b: TraceId) -> TraceId {
         if a == b || b == TraceId::NONE {
             return a;

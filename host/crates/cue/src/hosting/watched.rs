@@ -28,7 +28,9 @@ pub(crate) struct WatchedReads {
 }
 
 impl WatchedReads {
-    /// Notes that `reader` reads `field`, by an expression that it has copied from `via`.
+    /// Notes that `reader` reads `field`, by an expression that it has copied from `via`. Only the
+    /// first read from outside the field's owner is reported, and `@reference()` lists do not count
+    /// as readers.
     pub fn note(&mut self, graph: &Graph, field: Node, reader: Node, via: Node) {
         let Some(owner) = owners::owner_of_field(graph, field) else {
             return;

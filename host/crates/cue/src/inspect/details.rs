@@ -73,7 +73,7 @@ pub(crate) fn is_operand(graph: &Graph, node: Node) -> bool {
     graph.has(graph.deref(node), Flags::UNROOTED)
 }
 
-/// The label of the nearest node, from this one up, that has a conjunct with this span.
+/// The label of the nearest node, from `node` upwards, that has a conjunct with the span `place`.
 pub(crate) fn label_under(graph: &Graph, node: Node, place: Span) -> Option<String> {
     let mut at = graph.deref(node);
     while at != NO_NODE {
@@ -85,8 +85,8 @@ pub(crate) fn label_under(graph: &Graph, node: Node, place: Span) -> Option<Stri
     None
 }
 
-/// The path to a value from `top` or from the root of its package, and which of the two it starts
-/// at. The error describes a step without a name.
+/// The names on the path to `node`, and the node at which that path starts: `top` if `node` is
+/// below it, or else the root of the package. The error describes a step that has no name.
 pub(crate) fn names_to(
     graph: &Graph,
     node: Node,

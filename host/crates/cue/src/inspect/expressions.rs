@@ -51,7 +51,7 @@ pub(crate) fn decompose(eval: &mut Evaluator, node: Node) -> Run<Composition> {
     }
 }
 
-/// Evaluates one expression of a node alone.
+/// Evaluates one expression alone, in a new node that has the same path as `at`.
 fn isolate(eval: &mut Evaluator, expr: ExprId, env: FrameId, at: Node) -> Run<Node> {
     if let Some(Datum::Node(target)) = eval.graph.datum_of(expr).cloned() {
         eval.ensure(target)?;
@@ -67,6 +67,8 @@ fn isolate(eval: &mut Evaluator, expr: ExprId, env: FrameId, at: Node) -> Run<No
     Ok(part)
 }
 
+/// Splits the only conjunct of `node` at its outermost operator. Calls of `and` and `or` count as
+/// operators.
 fn decompose_expr(
     eval: &mut Evaluator,
     node: Node,
@@ -88,6 +90,7 @@ fn decompose_expr(
     if let Term::File(literal) = expr.term() {
         return decompose_struct(eval, node, literal, env);
     }
+
     match eval.graph.code().expr(expr) {
         Expr::Unify(operands) => Ok(Composition::And(
             isolate_operands(eval, operands, env, node)?
@@ -120,6 +123,7 @@ fn decompose_expr(
     }
 }
 
+/// Evaluates each operand alone. Returns its node, and whether it is marked as a default.
 fn isolate_operands(
     eval: &mut Evaluator,
     operands: Operands,
@@ -154,6 +158,8 @@ fn decompose_struct(
         }
     });
     let embedded: Vec<ExprId> = embedded.collect();
+
+    // The embeddings are evaluated in the frame that the node has created for this literal.
     let structs = &eval.graph.node(eval.graph.deref(node)).structs;
     let instance = structs
         .iter()
@@ -164,6 +170,7 @@ fn decompose_struct(
     if embedded.is_empty() {
         return Ok(Composition::Atom);
     }
+
     let mut parts = embedded
         .iter()
         .map(|value| isolate(eval, *value, frame, node))
@@ -178,7 +185,8 @@ fn decompose_struct(
     Ok(Composition::And(parts))
 }
 
-/// A struct literal without what it embeds.
+/// A new node with the declarations of a struct literal, apart from its embeddings and optional
+/// fields.
 fn own_fields(eval: &mut Evaluator, node: Node, literal: StructId, frame: FrameId) -> Run<Node> {
     let part = blank_version(&mut eval.graph, node);
     eval.graph.set(part, Flags::STRUCT);
@@ -256,7 +264,7 @@ pub(crate) fn conjunction(eval: &mut Evaluator, parts: &[Node], at: Node) -> Run
     Ok(value)
 }
 
-/// An empty node with the path of another.
+/// A new empty node with the same path as `node`.
 fn blank_version(graph: &mut Graph, node: Node) -> Node {
     let NodeData {
         parent,

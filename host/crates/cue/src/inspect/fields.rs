@@ -41,6 +41,7 @@ pub struct FieldArc {
     pub node: Node,
 }
 
+/// The public description of an arc. `None` for an optional field and for a node without a label.
 pub(crate) fn describe(graph: &Graph, arc: Node) -> Option<FieldArc> {
     let data = graph.node(arc);
     if data.presence == Presence::Optional {
@@ -132,6 +133,7 @@ pub(crate) fn patterns(
 ) -> Result<Vec<(Node, Node)>, LimitExceeded> {
     let node = eval.graph.deref(node);
     let program = Arc::clone(&eval.program);
+
     let mut out = Vec::new();
     let mut seen = Vec::new();
     for StructInfo {
@@ -174,7 +176,8 @@ pub(crate) fn patterns(
     Ok(out)
 }
 
-/// The arcs of a node and nodes of fields that are only constraints, in order.
+/// The arcs of a node together with `constraints`, the nodes of its unset optional fields, in
+/// output order.
 pub(crate) fn ordered_with(eval: &mut Evaluator, node: Node, constraints: &[Node]) -> Vec<Node> {
     let node = eval.graph.deref(node);
     let (original, ..) = sharing::follow(&eval.graph, node);

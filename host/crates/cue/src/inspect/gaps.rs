@@ -17,7 +17,7 @@ use crate::{Map, Node, Set};
 pub struct Gap {
     /// The code that was skipped.
     pub at: Option<Span>,
-    /// Why: see [`Session::questions`](crate::session::Session::questions) and
+    /// Why the code was skipped: see [`Session::questions`](crate::session::Session::questions) and
     /// [`Session::failures`](crate::session::Session::failures).
     pub asks: QuestionSet,
     pub place: Place,
@@ -48,7 +48,8 @@ pub enum Holds {
 }
 
 impl Gap {
-    /// Looks for a value at any depth. Definitions are searched only where they are used.
+    /// Whether the gap might hold, at any depth, a value whose outline `is_wanted`. Definitions are
+    /// searched only where they are used.
     pub(crate) fn search(&self, graph: &Graph, is_wanted: impl Fn(&Outline) -> bool) -> Holds {
         let mut open = self.values.clone();
         let mut result = Holds::No;
@@ -84,6 +85,8 @@ impl Gap {
     }
 }
 
+/// The gaps of a node: one for each piece of skipped code and each place in the node that the code
+/// might have filled.
 pub(crate) fn of(eval: &mut Evaluator, node: Node) -> Vec<Gap> {
     if eval.graph.is_undecided(node) {
         return of_choice(eval, node).into_iter().collect();
@@ -91,6 +94,8 @@ pub(crate) fn of(eval: &mut Evaluator, node: Node) -> Vec<Gap> {
     if eval.graph.is_released(node) && !eval.graph.has(node, Flags::HOSTED) {
         eval.effects.inherit(&mut eval.graph, node, node);
     }
+
+    // If skipped code may make the node itself hosted, its single members are not listed.
     let mut parts = Vec::new();
     for id in eval.effects.of(node).to_vec() {
         let expansion = eval.effects.expand(&mut eval.graph, id);
@@ -108,6 +113,8 @@ pub(crate) fn of(eval: &mut Evaluator, node: Node) -> Vec<Gap> {
                 }),
         );
     }
+
+    // Effects with the same cause and place share one gap.
     let mut gaps = Vec::new();
     let mut positions = Map::default();
     for (place, id) in parts {
@@ -141,6 +148,7 @@ fn constraints(eval: &mut Evaluator, node: Node, place: Place) -> Vec<Potential>
             values.push(Potential::slot(pattern.slot, &Scope::Frame(pattern.env)));
         }
     }
+
     let graph = &eval.graph;
     let skipped = eval.effects.constraints(graph, node, label);
     values.extend(skipped.map(|effect| effect.value.clone()));
@@ -161,12 +169,15 @@ fn constraints(eval: &mut Evaluator, node: Node, place: Place) -> Vec<Potential>
             }
         }
     }
+
     let list = graph.state(node).and_then(|state| state.list.as_deref());
     let rests = list.into_iter().flat_map(|list| &list.rests);
     values.extend(rests.filter_map(|(_, rest)| rest.map(Potential::of)));
     values
 }
 
+/// The gap of an undecided disjunction that has a struct or a list among its branches. Also records
+/// the disjunction as a failure, which the gap names as its cause.
 fn of_choice(eval: &mut Evaluator, node: Node) -> Option<Gap> {
     let graph = &eval.graph;
     let state = eval.graph.state(node)?;
@@ -177,6 +188,7 @@ fn of_choice(eval: &mut Evaluator, node: Node) -> Option<Gap> {
     if !has_composite_branch {
         return None;
     }
+
     let disjunction = state
         .decided
         .last()
@@ -197,6 +209,7 @@ fn of_choice(eval: &mut Evaluator, node: Node) -> Option<Gap> {
         .copied()
         .map(Potential::of)
         .collect();
+
     let at = spans.first().copied();
     let error = errors::create(
         &mut eval.graph,

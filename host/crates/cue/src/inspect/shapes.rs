@@ -81,6 +81,7 @@ pub(crate) fn shape(graph: &Graph, node: Node) -> Shape {
     if data.phase != Phase::Settled {
         return Shape::Waiting;
     }
+
     if let Some(state) = &data.state
         && !state.disjuncts.is_empty()
     {
@@ -94,6 +95,7 @@ pub(crate) fn shape(graph: &Graph, node: Node) -> Shape {
         });
         return Shape::Disjunction(choices.collect());
     }
+
     if data.flags.contains(Flags::UNKNOWN) && !graph.is_composite(node) {
         return Shape::Pending(data.kinds);
     }
@@ -110,6 +112,7 @@ pub(crate) fn shape(graph: &Graph, node: Node) -> Shape {
             open,
         };
     }
+
     let Some(state) = &data.state else {
         return Shape::Constraint {
             kinds: data.kinds,
@@ -140,6 +143,7 @@ pub(crate) fn shape(graph: &Graph, node: Node) -> Shape {
 
 /// The top level of a concrete node. `None` if it is not concrete or lacks a required field.
 pub(crate) fn concrete(graph: &Graph, order: &FieldOrder, node: Node) -> Option<Concrete> {
+    // Follow defaults down to a node that is not a disjunction.
     let mut node = graph.original(node);
     for _ in 0..64 {
         let data = graph.node(node);
@@ -165,6 +169,7 @@ pub(crate) fn concrete(graph: &Graph, order: &FieldOrder, node: Node) -> Option<
             Disjunct::Kinds(_) => return None,
         }
     }
+
     let data = graph.node(node);
     if data.flags.contains(Flags::UNKNOWN) && !graph.is_composite(node)
         || graph.is_only_validated(node)
@@ -196,7 +201,7 @@ pub(crate) fn concrete(graph: &Graph, order: &FieldOrder, node: Node) -> Option<
     }
 }
 
-/// The default of a disjunction, if it has one that is decided.
+/// The default of a disjunction, if it has a default and is no longer choosing.
 pub(crate) fn default_choice(graph: &Graph, node: Node) -> Option<Choice> {
     let node = graph.deref(node);
     if graph.is_choosing(node) {

@@ -60,6 +60,7 @@ pub(crate) fn subsumes_choice(eval: &mut Evaluator, wide: &Choice, narrow: &Choi
     }
 }
 
+/// [`subsumes`] for one branch of each value.
 fn subsumes_disjunct(eval: &mut Evaluator, wide: Disjunct, narrow: Disjunct) -> Run<bool> {
     Ok(match (wide, narrow) {
         (Disjunct::Scalar(wide), Disjunct::Scalar(narrow)) => eval.graph.scalars.same(wide, narrow),
@@ -81,6 +82,7 @@ fn subsumes_disjunct(eval: &mut Evaluator, wide: Disjunct, narrow: Disjunct) -> 
     })
 }
 
+/// [`subsumes`] for two nodes that are not disjunctions.
 fn subsumes_node(eval: &mut Evaluator, wide: Node, narrow: Node) -> Run<bool> {
     let kinds = eval.graph.node(wide).kinds;
     if !kinds.contains(eval.graph.node(narrow).kinds)
@@ -103,6 +105,8 @@ fn subsumes_node(eval: &mut Evaluator, wide: Node, narrow: Node) -> Run<bool> {
     eval.identical(both, narrow)
 }
 
+/// Whether each regular field of `wide` subsumes the same field of `narrow`. Only an optional field
+/// may be missing there.
 fn subsumes_struct(eval: &mut Evaluator, wide: Node, narrow: Node) -> Run<bool> {
     fields::optional_fields(eval, wide);
     for arc in eval.graph.node(wide).arcs.clone() {
@@ -123,6 +127,7 @@ fn subsumes_struct(eval: &mut Evaluator, wide: Node, narrow: Node) -> Run<bool> 
     Ok(true)
 }
 
+/// Whether `wide` allows every length that `narrow` allows, and subsumes each of its elements.
 fn subsumes_list(eval: &mut Evaluator, wide: Node, narrow: Node) -> Run<bool> {
     let rest = fields::any_element(eval, wide)?;
     let other_rest = fields::any_element(eval, narrow)?;

@@ -26,34 +26,37 @@ const LONGEST_KEY: usize = 1_024;
 const BEFORE: u32 = 0;
 const AFTER: u32 = u32::MAX;
 
-/// Where a step belongs.
+/// The position of a step in logical time.
 #[derive(Clone)]
 struct StepPosition {
+    /// Steps are sorted by comparing their keys.
     key: Vec<u32>,
     answers: SetId,
     time: Time,
-    /// `None` if it cannot be told where the evaluation has waited.
+    /// The step that starts the batch of this step, or `None` if it cannot be told where the
+    /// evaluation has waited.
     batch: Option<StepId>,
 }
 
+/// Sorts the parts of one node by logical time.
 pub(super) struct ArrivalSorter<'g> {
     graph: &'g Graph,
     timeline: &'g Timeline,
     /// The answers that the node needs. Others may or may not have arrived, and must have no
     /// effect.
     answers: SetId,
-    /// The steps that have led to its parts.
+    /// The steps that have led to the node's parts.
     causes: Set<StepId>,
-    /// Their wakes, in order. Only these are counted, so that unrelated code does not move the
-    /// parts from one source past those from another.
+    /// The wakes of those steps, in order. Only these are counted, so that unrelated code does not
+    /// move the parts from one source past those from another.
     wakes: Vec<Wake>,
     places: RefCell<Map<StepId, Rc<StepPosition>>>,
-    /// The batch of what one batch copies from another.
+    /// For each pair of batches, the batch of what the one copies from the other.
     copies: RefCell<Map<(StepId, StepId), StepId>>,
 }
 
 impl<'g> ArrivalSorter<'g> {
-    /// `None` if the node's parts are in order as they are.
+    /// The sorter for a node, or `None` if its parts are already in order.
     pub fn of(graph: &'g Graph, node: Node) -> Option<Self> {
         let timeline = &graph.timeline;
         let data = graph.node(node);
@@ -69,6 +72,8 @@ impl<'g> ArrivalSorter<'g> {
         Self::of_steps(graph, node, steps)
     }
 
+    /// The sorter for the parts that `steps` have added to a node. `None` if the steps wait for
+    /// only one answer, since they then always run in the same order.
     fn of_steps(graph: &'g Graph, node: Node, steps: Vec<StepId>) -> Option<Self> {
         let timeline = &graph.timeline;
         let clock = steps.iter().fold(Clock::default(), |all, step| {
@@ -82,6 +87,7 @@ impl<'g> ArrivalSorter<'g> {
         {
             return None;
         }
+
         let mut wakes = Vec::from_iter(
             causes
                 .iter()
@@ -117,11 +123,13 @@ impl<'g> ArrivalSorter<'g> {
         data
     }
 
+    /// The conjuncts of a node, sorted by logical time.
     pub fn conjuncts(&self, node: Node) -> Vec<Conjunct> {
         let all = self.graph.node(node).conjuncts.iter();
         self.sorted(all.map(|conjunct| (*conjunct, self.step_of(node, *conjunct))))
     }
 
+    /// The step that has added a conjunct to a node.
     pub fn step_of(&self, node: Node, conjunct: Conjunct) -> StepId {
         self.timeline.step_of(
             versions::canonical(self.graph, node),
@@ -129,7 +137,7 @@ impl<'g> ArrivalSorter<'g> {
         )
     }
 
-    /// Each arc has the place of its first declaration.
+    /// Sorts arcs by the logical time of their first declarations.
     fn arcs(&self, arcs: &[Node]) -> Vec<Node> {
         let mut declarations = Vec::new();
         for &arc in arcs {
@@ -145,7 +153,8 @@ impl<'g> ArrivalSorter<'g> {
         arcs
     }
 
-    /// A node keeps only its first references, so the late ones are taken from the timeline.
+    /// Sorts the references that a node has followed. A node keeps only its first few, in `kept`,
+    /// so the late references are taken from the timeline.
     fn references(&self, node: Node, kept: &[Followed]) -> Vec<Followed> {
         let mut all = Vec::from_iter(kept.iter().map(|followed| (*followed, StepId::NONE)));
         for &(followed, position, step) in self.timeline.references(node) {
@@ -160,7 +169,8 @@ impl<'g> ArrivalSorter<'g> {
         sorted
     }
 
-    /// Sorts parts, which are given in the order of their arrival.
+    /// Sorts parts by logical time. They are given in the order of their arrival, each with the
+    /// step that added it.
     pub fn sorted<T: Copy>(&self, parts: impl Iterator<Item = (T, StepId)>) -> Vec<T> {
         let mut sorted = Vec::new();
         let mut late = Vec::new();
@@ -170,6 +180,9 @@ impl<'g> ArrivalSorter<'g> {
                 _ => sorted.push(part),
             }
         }
+
+        // The keys decide which positions a batch takes. Within those positions, its parts keep
+        // their order of arrival.
         let mut batches: Map<StepId, Vec<T>> = Map::default();
         for (part, place) in late.iter().rev() {
             if let Some(batch) = place.batch {
@@ -184,10 +197,12 @@ impl<'g> ArrivalSorter<'g> {
         sorted
     }
 
+    /// The position of a step, computed from the positions of its causes and then cached.
     fn position_of(&self, step: StepId) -> Rc<StepPosition> {
         if let Some(known) = self.places.borrow().get(&step) {
             return Rc::clone(known);
         }
+
         let start = Rc::new(StepPosition {
             key: vec![0],
             answers: SetId::default(),
@@ -199,6 +214,7 @@ impl<'g> ArrivalSorter<'g> {
         if step == StepId::NONE {
             return start;
         }
+
         let mut place = stacker::maybe_grow(64 * 1024, 1024 * 1024, || {
             let cause = self.position_of(self.timeline.cause(step));
             match self.timeline.event(step) {
@@ -219,7 +235,8 @@ impl<'g> ArrivalSorter<'g> {
         place
     }
 
-    /// Within a wake, a node runs its tasks before its fields run theirs.
+    /// The start of the key of a task that finishes at `time`. Within a wake, a node runs its tasks
+    /// before its fields run theirs.
     fn prefix(&self, time: Time) -> [u32; 5] {
         [
             time.round,
@@ -230,7 +247,7 @@ impl<'g> ArrivalSorter<'g> {
         ]
     }
 
-    /// How many earlier wakes a source has.
+    /// How many of the counted wakes have the same source as `wake` and come before it.
     fn rank(&self, wake: Wake) -> u32 {
         let first = self
             .wakes
@@ -238,6 +255,8 @@ impl<'g> ArrivalSorter<'g> {
         (self.wakes.partition_point(|other| *other < wake) - first) as u32
     }
 
+    /// The position of a task that was created at `cause` and has read values with the clock
+    /// `inputs`. A task that had to wait starts a new batch.
     fn task(&self, step: StepId, cause: &StepPosition, start: Time, inputs: Clock) -> StepPosition {
         // An answer that is there may not have reached the task's input yet.
         let waits = !self.timeline.is_subset(inputs.answers, cause.answers)
@@ -257,6 +276,8 @@ impl<'g> ArrivalSorter<'g> {
         }
     }
 
+    /// The position of a step that copies a conjunct to the node `to`, given the positions of the
+    /// reference and of the original conjunct.
     fn copy(
         &self,
         step: StepId,
@@ -295,7 +316,9 @@ impl<'g> ArrivalSorter<'g> {
         place
     }
 
-    /// A constraint is applied once both it and its field are there.
+    /// The position of a step that applies a constraint to `field`, which happens once both are
+    /// there. If the field comes later, `is_first` puts the constraint before the field's
+    /// declaration.
     fn constraint(
         &self,
         step: StepId,
@@ -317,6 +340,7 @@ impl<'g> ArrivalSorter<'g> {
         let needed = all
             .iter()
             .filter(|one| self.timeline.is_subset(clock(one).answers, answers));
+
         let places = Vec::from_iter(needed.map(|one| self.position_of(one.step)));
         let Some(first) = places.iter().min_by_key(|place| &place.key) else {
             let answers = self
@@ -328,6 +352,7 @@ impl<'g> ArrivalSorter<'g> {
                 ..constraint.clone()
             };
         };
+
         let mut place = if constraint.key > first.key {
             self.combine(step, constraint, AFTER, first)
         } else {
@@ -344,7 +369,8 @@ impl<'g> ArrivalSorter<'g> {
         place
     }
 
-    /// The place of a step that needs two others, and happens at the later one.
+    /// The position of a step that needs two others, and so happens at the `later` one. `side` is
+    /// [`BEFORE`] or [`AFTER`].
     fn combine(
         &self,
         step: StepId,
@@ -406,6 +432,7 @@ pub(crate) fn is_read_in_one_order(
         })
 }
 
+/// The only answer that a node waited for before the host gave any, if there is such an answer.
 fn sole_answer(graph: &Graph, node: Node) -> Option<QuestionId> {
     let ancestors = graph
         .ancestors(node)
@@ -413,7 +440,7 @@ fn sole_answer(graph: &Graph, node: Node) -> Option<QuestionId> {
     graph.timeline.sole_answer(ancestors)
 }
 
-/// The late steps among some steps and behind them.
+/// The late steps among `steps`, together with the late steps that have caused them.
 fn with_causes(timeline: &Timeline, steps: &[StepId]) -> Set<StepId> {
     let mut open = steps.to_vec();
     let mut found = Set::default();
@@ -428,7 +455,8 @@ fn with_causes(timeline: &Timeline, steps: &[StepId]) -> Set<StepId> {
     found
 }
 
-/// Whether a step needs only one answer, and happens in a node that no other wakes.
+/// Whether a step needs no other answer than `answer`, and happens in a node that no other answer
+/// wakes.
 fn waits_only_for(graph: &Graph, step: StepId, answer: QuestionId) -> bool {
     let timeline = &graph.timeline;
     match timeline.event(step) {

@@ -10,7 +10,7 @@ use crate::intern::Label;
 use crate::program::{Declared, StructId, StructLiteral};
 use crate::{Kinds, Map, Node, Set};
 
-/// How many orders are kept.
+/// The cache is cleared when it holds this many orders.
 const MOST_CACHED_ORDERS: usize = 4_096;
 
 /// Caches the permutation of arcs by the labels, literals and references that determine it.
@@ -20,7 +20,7 @@ pub(crate) struct FieldOrder(Mutex<Permutations>);
 type Permutations = Map<Box<[u32]>, Box<[u32]>>;
 
 impl FieldOrder {
-    /// The arcs in the order that is kept for a key.
+    /// Applies the cached permutation for `key` to `arcs`, if there is one.
     fn permuted(&self, key: &[u32], arcs: &[Node]) -> Option<Vec<Node>> {
         let kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let mut permuted = Vec::with_capacity(arcs.len());
@@ -32,6 +32,7 @@ impl FieldOrder {
         Some(permuted)
     }
 
+    /// Caches a permutation.
     fn keep(&self, key: Vec<u32>, order: &[usize]) {
         let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if kept.len() >= MOST_CACHED_ORDERS {
@@ -50,6 +51,8 @@ impl FieldOrder {
         if !needs_sorting(graph, data) {
             return OrderView::with(graph, node, 0, |view| view.arcs.to_vec());
         }
+
+        // A node that only refers to another takes the order of that original.
         let sorted = |node, followed| {
             OrderView::with(graph, node, followed, |view| {
                 self.cached(graph, view, &view.arcs)
@@ -69,6 +72,8 @@ impl FieldOrder {
         sorted(node, followed + more)
     }
 
+    /// The arcs of a node together with `constraints`, the nodes of its unset optional fields, in
+    /// order.
     pub(crate) fn arcs_with(&self, graph: &Graph, node: Node, constraints: &[Node]) -> Vec<Node> {
         OrderView::with(graph, node, 0, |data| {
             let mut arcs = data.arcs.to_vec();
@@ -84,6 +89,7 @@ impl FieldOrder {
         })
     }
 
+    /// Sorts the arcs of a node. The order is cached unless the node has computed labels or data.
     fn cached(&self, graph: &Graph, data: OrderView<'_>, arcs: &[Node]) -> Vec<Node> {
         let computed = view::dynamic_arcs(graph, &data);
         if !computed.is_empty() || data.flags.contains(Flags::DATA) {
@@ -92,6 +98,7 @@ impl FieldOrder {
                 .filter_map(|at| arcs.get(at).copied())
                 .collect();
         }
+
         let paths = keys::paths(graph, data);
         let key = keys::exact(graph, data, arcs, &paths);
         if let Some(ordered) = self.permuted(&key, arcs) {
@@ -101,6 +108,7 @@ impl FieldOrder {
         if let Some(ordered) = alike.as_ref().and_then(|alike| self.permuted(alike, arcs)) {
             return ordered;
         }
+
         let order = compute(graph, data, arcs, computed);
         self.keep(key, &order);
         alike.into_iter().for_each(|alike| self.keep(alike, &order));
@@ -111,6 +119,7 @@ impl FieldOrder {
     }
 }
 
+/// Builds the precedence graph of `arcs` and sorts it. Returns indices into `arcs`.
 fn compute(
     graph: &Graph,
     data: OrderView<'_>,
@@ -159,6 +168,7 @@ fn has_one_source(graph: &Graph, data: &NodeData) -> bool {
             .is_none_or(|first| sources.all(|other| other == first))
 }
 
+/// The name that breaks ties between fields. It is empty for an index.
 fn name_of(graph: &Graph, label: Label) -> &str {
     if label.is_index() {
         ""

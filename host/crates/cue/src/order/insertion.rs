@@ -11,6 +11,7 @@ use crate::graph::{Conjunct, FrameId, Graph, NodeData, Term};
 use crate::program::{ComprehensionId, Declared, Expr, ExprId, LoweredClause, Operands, StructId};
 use crate::{Map, Node, Set};
 
+/// Code that `cue` puts on its queue instead of inserting its fields at once.
 enum QueuedWork {
     Reference(ExprId),
     Call(ExprId, Operands, FrameId),
@@ -35,6 +36,7 @@ struct InsertionReplay<'g> {
 /// The frames of a literal, by the frame in which it, or the comprehension around it, is written.
 type LiteralFrames = Map<(StructId, FrameId), Vec<FrameId>>;
 
+/// Ranks the labels of a node in the order in which `cue` would insert them.
 pub(super) fn rank(
     graph: &Graph,
     data: OrderView<'_>,
@@ -67,6 +69,8 @@ pub(super) fn rank(
     }
 }
 
+/// Indexes the frames of a node's literals by the frame in which each literal is written. For the
+/// body of a comprehension, this skips the frames of the clauses.
 fn copies(graph: &Graph, data: &NodeData) -> LiteralFrames {
     let code = graph.code();
     let literals = data
@@ -100,6 +104,7 @@ fn copies(graph: &Graph, data: &NodeData) -> LiteralFrames {
 }
 
 impl InsertionReplay<'_> {
+    /// Processes the queue until it is empty.
     fn drain(&mut self) {
         let graph = self.graph;
         while let Some(next) = self.queue.pop_front() {
@@ -138,6 +143,7 @@ impl InsertionReplay<'_> {
         }
     }
 
+    /// Inserts the conjuncts of the next unused target of a reference.
     fn follow(&mut self, reference: ExprId) {
         if let Some(target) = self
             .targets
@@ -154,6 +160,7 @@ impl InsertionReplay<'_> {
         }
     }
 
+    /// Inserts the struct literals in an expression at once, and queues its calls and references.
     fn value(&mut self, expr: ExprId, env: FrameId) {
         let code = self.graph.code();
         stacker::maybe_grow(96 * 1024, 1024 * 1024, || {
@@ -174,6 +181,8 @@ impl InsertionReplay<'_> {
         });
     }
 
+    /// Ranks the plain labels of a literal, and inserts or queues the rest of it. Does nothing if
+    /// the literal was already inserted with this frame.
     fn literal(&mut self, id: StructId, frame: FrameId) {
         let graph = self.graph;
         let Some(literal) = graph

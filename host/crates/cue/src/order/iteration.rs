@@ -18,7 +18,7 @@ impl LabelRanks {
         self.0.entry(label).or_insert(next);
     }
 
-    /// A label without a rank comes last.
+    /// The rank of a label. A label without a rank comes last.
     pub(super) fn of(&self, label: Label) -> usize {
         self.0.get(&label).copied().unwrap_or(usize::MAX)
     }
@@ -53,6 +53,8 @@ fn arcs_of(graph: &Graph, data: OrderView<'_>) -> Vec<Node> {
 /// Ranks the fields that a literal names, including those in embedded literals and comprehensions.
 pub(super) fn rank_named(graph: &Graph, literal: &StructLiteral, ranks: &mut LabelRanks) {
     let code = graph.code();
+
+    // A stack of the literals that are being read, each with whether it is in a comprehension.
     let mut open = vec![(literal.declarations.iter(), false)];
     while let Some((declarations, in_comprehension)) = open.last_mut() {
         let (inner, in_comprehension) = match declarations.next() {
@@ -88,7 +90,8 @@ pub(super) fn rank_named(graph: &Graph, literal: &StructLiteral, ranks: &mut Lab
     }
 }
 
-/// The literal that an embedded value is, or those that are operands of it.
+/// The struct literal that `value` is. If `with_operands` is set and `value` is an `&`, the
+/// literals among its operands.
 fn literals_of(graph: &Graph, value: ExprId, with_operands: bool) -> Vec<&StructLiteral> {
     let code = graph.code();
     let literal = |value: ExprId| match code.expr(value) {

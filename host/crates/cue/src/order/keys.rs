@@ -34,12 +34,15 @@ struct KeyedLiteral<'p> {
 }
 
 impl KeyedLiteral<'_> {
+    /// Whether a span starts inside this literal.
     fn holds(&self, position: Span) -> bool {
         let own = self.literal.span;
         own.file == position.file && own.start <= position.start && position.start < own.end
     }
 
-    /// Appends its relative position, its path and its labels to a key.
+    /// Appends this literal's relative position, reference path and labels to `key`. `sources` are
+    /// all literals of the node, and `positions` the sorted positions of these and their
+    /// references.
     fn describe(
         &self,
         sources: &[KeyedLiteral<'_>],
@@ -80,7 +83,7 @@ impl KeyedLiteral<'_> {
     }
 }
 
-/// For each literal of a node, the number of references that led to it, and the first.
+/// For each literal of a node, the number of references that led to it, and the first of them.
 pub(super) type ReferencePaths = SmallVec<[(usize, Option<ExprId>); 12]>;
 
 pub(super) fn paths(graph: &Graph, data: OrderView<'_>) -> ReferencePaths {
@@ -147,6 +150,7 @@ pub(super) fn structural(
     if data.structs.len() > MAXIMUM_LITERALS {
         return None;
     }
+
     let sources = data.structs.iter().zip(paths).map(
         |(
             StructInfo {
@@ -166,6 +170,7 @@ pub(super) fn structural(
         },
     );
     let sources: SmallVec<[KeyedLiteral<'_>; 12]> = sources.collect::<Option<_>>()?;
+
     let mut positions: SmallVec<[(u32, u32); 24]> = SmallVec::new();
     for source in &sources {
         positions.push(position(source.literal.span));
@@ -176,6 +181,7 @@ pub(super) fn structural(
     }
     positions.sort_unstable();
     positions.dedup();
+
     let operands = provenance::operands_of(graph, &data);
     let mut key = Vec::with_capacity(2 + arcs.len() + 12 * sources.len());
     key.extend([STRUCTURAL, arcs.len() as u32]);

@@ -6,8 +6,8 @@
 //! and cycles ([`toposort`]).
 //!
 //! Computed labels, data and loops ([`iteration`]) also depend on the order in which a node got its
-//! parts. That varies with the timing of the host, so read them only through a [`view::OrderView`], in
-//! which [`arrival`] has sorted them.
+//! parts. That varies with the timing of the host, so read them only through a [`view::OrderView`],
+//! in which [`arrival`] has sorted them.
 
 mod arrival;
 mod field_order;

@@ -49,7 +49,10 @@ pub(super) fn of_literals(
     let mut positions = Vec::with_capacity(data.structs.len());
     let mut declared: Vec<Declaration> = Vec::new();
     let mut known: Set<StructId> = Set::default();
+
+    // For each embedded or followed reference, the literals that take its position.
     let mut together: Map<ExprId, Vec<usize>> = Map::default();
+
     for (at, StructInfo { literal, .. }) in data.structs.iter().enumerate() {
         let structure = graph.code().struct_literal(*literal);
         positions.push(structure.map_or(NOWHERE, |structure| structure.span));
@@ -81,6 +84,8 @@ pub(super) fn of_literals(
             }
         }
     }
+
+    // Each field moves the literals that declare it, so the last field wins.
     let fields = Declarations::new(declared);
     let mut put = |at: usize, position: Span| {
         positions
@@ -124,6 +129,8 @@ fn field_conjuncts(
     if !computed.is_empty() {
         insertion::rank(graph, data, computed.clone(), &mut inserted);
     }
+
+    // A row is a sort key, and the conjunct with its reference.
     let mut rows = Vec::new();
     let row = |label: Label,
                number: usize,
@@ -140,6 +147,7 @@ fn field_conjuncts(
         )
     };
     let path = |info: InfoId| provenance::path_to(graph, &data, info);
+
     for (number, arc) in arcs.iter().enumerate() {
         let conjuncts = data.conjuncts_of(graph, *arc);
         let arc = graph.node(*arc);
@@ -156,6 +164,8 @@ fn field_conjuncts(
                 .map(|conjunct| row(arc.label, number, first, conjunct.expr, path(conjunct.info))),
         );
     }
+
+    // Optional and required fields without an arc count too.
     let mut absent = Vec::new();
     for (at, StructInfo { literal, info, .. }) in data.structs.iter().enumerate() {
         let Some(structure) = graph
@@ -192,6 +202,7 @@ fn field_conjuncts(
                 .map(|(label, _, value, path)| row(*label, usize::MAX, first, *value, *path)),
         );
     }
+
     rows.sort_by_key(|(key, _)| *key);
     let mut known: Set<ExprId> = Set::default();
     rows.into_iter()

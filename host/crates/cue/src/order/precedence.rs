@@ -8,6 +8,7 @@ use crate::program::Declared;
 
 /// A directed graph over the indices of arcs.
 pub(super) struct PrecedenceGraph {
+    /// The successors of each arc.
     pub(super) next: Vec<Edges>,
     /// The source that declared an arc last.
     source: Vec<Option<usize>>,
@@ -31,7 +32,7 @@ impl PrecedenceGraph {
         }
     }
 
-    /// Chains the arcs that no literal declares in insertion order.
+    /// Adds edges that keep the arcs which no source declares in their order of insertion.
     pub(super) fn chain_the_rest(&mut self) {
         let rest: Vec<usize> = self
             .source
@@ -71,6 +72,7 @@ pub(super) fn add_sources(
         if previous_file.is_some() && previous_file != file {
             previous.clear();
         }
+
         let mut next = Vec::new();
         for at in group {
             let Some(source) = sources.get(at) else {
@@ -91,7 +93,9 @@ pub(super) fn add_sources(
     }
 }
 
-/// Adds the edges of one source. Returns the predecessors of the next group.
+/// Adds an edge from each of `previous` to the source's first field, and from each field to the
+/// next. `number` is the index of the source, and `explicit` says whether its group has an operand
+/// of `&` or several members. Returns the predecessors for the next group.
 fn add_source(
     graph: &Graph,
     (number, source, explicit): (usize, &OrderSource, bool),
@@ -111,6 +115,7 @@ fn add_source(
             .and_then(std::collections::VecDeque::pop_front),
         _ => None,
     });
+
     for at in declared.chain(source.given.iter().copied()) {
         let declared_by = precedence.source.get(at).copied().flatten();
         let same_file = declared_by

@@ -5,7 +5,7 @@ use crate::Node;
 use crate::graph::{ChosenBranch, Followed, Graph, InfoId, NodeData, ReferenceId, StructInfo};
 use crate::program::{Declared, Expr, ExprId, StructId};
 
-/// The operands of `&`.
+/// The struct literals and the other expressions that are operands of `&`, each list sorted.
 #[derive(Default)]
 pub(super) struct ConjunctionOperands {
     literals: Vec<StructId>,
@@ -22,8 +22,8 @@ impl ConjunctionOperands {
     }
 }
 
-/// The number of references that led to a conjunct, and the first. The node's own reference is
-/// preferred to that of a pattern or `...T` with the same target.
+/// The number of references that led to a conjunct, and the first of them. The node's own reference
+/// is preferred to that of a pattern or `...T` with the same target.
 pub(super) fn path_to(
     graph: &Graph,
     data: &OrderView<'_>,
@@ -132,6 +132,7 @@ pub(super) fn operands_of(graph: &Graph, data: &NodeData) -> ConjunctionOperands
     if is_ambiguous_disjunct(graph, data) {
         return ConjunctionOperands::default();
     }
+
     let mut open: Vec<ExprId> = data
         .conjuncts
         .iter()
@@ -149,6 +150,8 @@ pub(super) fn operands_of(graph: &Graph, data: &NodeData) -> ConjunctionOperands
             }
         }
     }
+
+    // Take each `&` apart. A disjunction stands for the branch that was chosen.
     let choice = chosen_branches(graph, data);
     let mut out = ConjunctionOperands::default();
     while let Some(expr) = open.pop() {
@@ -167,6 +170,7 @@ pub(super) fn operands_of(graph: &Graph, data: &NodeData) -> ConjunctionOperands
             }
         }
     }
+
     out.literals.sort_unstable();
     out.references.sort_unstable();
     out

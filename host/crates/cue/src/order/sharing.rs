@@ -1,4 +1,4 @@
-//! Structure sharing: a node that only refers to another has the field order of that one.
+//! Structure sharing: a node that only refers to another node has that node's field order.
 
 use smallvec::SmallVec;
 
@@ -15,9 +15,9 @@ pub(crate) fn original(graph: &Graph, node: Node) -> Option<Node> {
     (original != node && followed < MAXIMUM_HOPS).then_some(original)
 }
 
-/// Follows a node to its original while it, or an ancestor, is only a reference. Returns the
-/// original, the references followed, and how many more lead to an unevaluated node. A definition
-/// shares only with another definition.
+/// Follows a node to its original for as long as the node, or an ancestor, is only a reference.
+/// Returns the original, the number of references followed, and 1 if a further reference leads to a
+/// field that is not evaluated (otherwise 0). A definition shares only with another definition.
 pub(crate) fn follow(graph: &Graph, node: Node) -> (Node, usize, usize) {
     let mut at = node;
     for followed in 0..MAXIMUM_HOPS {
@@ -51,8 +51,8 @@ pub(crate) fn follow(graph: &Graph, node: Node) -> (Node, usize, usize) {
     (at, MAXIMUM_HOPS, 0)
 }
 
-/// The common target of a node that has only references. If that is a disjunction, the disjunct
-/// that the node chose.
+/// The common target of a node whose conjuncts are all references. If the target is a disjunction,
+/// returns the disjunct that the node chose.
 fn only_reference(graph: &Graph, node: Node) -> Option<Node> {
     if node == NO_NODE {
         return None;

@@ -18,7 +18,9 @@ pub(super) struct OrderSource {
     /// The file. Sources without a position sort last.
     pub(super) file: u32,
     position: (u32, u32),
+    /// Whether it is an operand of `&`.
     pub(super) explicit: bool,
+    /// Whether it has a computed label that has added a field.
     dynamic: bool,
     /// How often a comprehension has added it.
     times: usize,
@@ -57,6 +59,7 @@ pub(super) fn of_node(
             repeated_by,
         }
     };
+
     let mut sources: Vec<OrderSource> = Vec::new();
     let mut known: Map<StructId, usize> = Map::default();
     for one in data.structs.iter().zip(positions) {
@@ -72,6 +75,7 @@ pub(super) fn of_node(
             }
         }
     }
+
     if data.flags.contains(Flags::DATA) {
         sources.extend(of_data(graph, data, arcs, &operands));
     }
@@ -114,8 +118,8 @@ fn of_data(
     groups.into_iter().map(source).collect()
 }
 
-/// The conjuncts of some arcs that are data, each with the index of its arc. The answers to questions
-/// of the arcs themselves come last.
+/// The conjuncts of some arcs that are data, each with the index of its arc. The answers to
+/// questions of the arcs themselves come last.
 fn data_conjuncts(graph: &Graph, data: OrderView<'_>, arcs: &[Node]) -> Vec<(Conjunct, usize)> {
     let mut given = Vec::new();
     let mut answers = Vec::new();
@@ -160,6 +164,8 @@ fn rounds(sources: &[OrderSource]) -> Vec<usize> {
 /// Groups sources that share a position, and adjacent operands of `&` in one file.
 pub(super) fn groups(sources: &[OrderSource]) -> Vec<Vec<usize>> {
     let mut batches: Vec<Vec<usize>> = Vec::new();
+
+    // First group the sources that have the same position.
     for at in rounds(sources) {
         let Some(source) = sources.get(at) else {
             continue;
@@ -178,6 +184,8 @@ pub(super) fn groups(sources: &[OrderSource]) -> Vec<Vec<usize>> {
             _ => batches.push(vec![at]),
         }
     }
+
+    // Then join adjacent groups in one file that have several members or an operand of `&`.
     let mut out: Vec<Vec<usize>> = Vec::new();
     let explicit = |batch: &[usize]| {
         batch.len() > 1

@@ -10,8 +10,8 @@ use crate::Set;
 /// The successors of a vertex, possibly with duplicates.
 pub(super) type Edges = SmallVec<[usize; 2]>;
 
-/// Sorts topologically, taking the least name among the ready vertices. The members of a cycle stay
-/// together, sorted by name.
+/// Sorts the vertices topologically, taking the least name among those that are ready. `next` holds
+/// the successors of each vertex. The members of a cycle stay together, sorted by name.
 pub(super) fn sorted(next: &[Edges], names: &[&str]) -> Vec<usize> {
     let order = sort_acyclic(next, names);
     if order.len() == next.len() {
@@ -51,9 +51,11 @@ fn sort_acyclic(next: &[Edges], names: &[&str]) -> Vec<usize> {
     out
 }
 
-/// Sorts the strongly connected components.
+/// Sorts a graph with cycles, by treating each strongly connected component as one vertex.
 fn sort_condensation(next: &[Edges], names: &[&str]) -> Vec<usize> {
     let components = components(next);
+
+    // The component of each vertex.
     let mut of = vec![0; next.len()];
     for (number, members) in components.iter().enumerate() {
         for member in members {
@@ -62,11 +64,14 @@ fn sort_condensation(next: &[Edges], names: &[&str]) -> Vec<usize> {
             }
         }
     }
+
     let mut members = components;
     let name = |at: &usize| names.get(*at).copied().unwrap_or("");
     members
         .iter_mut()
         .for_each(|members| members.sort_by_key(|at| (name(at), *at)));
+
+    // The edges between components, and how many predecessors each component waits for.
     let mut outgoing: Vec<Set<usize>> = vec![Set::default(); members.len()];
     let mut waiting = vec![0_usize; members.len()];
     for (from, edges) in next.iter().enumerate() {
@@ -83,6 +88,8 @@ fn sort_condensation(next: &[Edges], names: &[&str]) -> Vec<usize> {
             }
         }
     }
+
+    // Kahn's algorithm, in which a component has the name of its first member.
     let key = |number: usize| {
         members.get(number).map_or(("", 0), |members| {
             members.first().map_or(("", 0), |at| (name(at), *at))

@@ -36,7 +36,8 @@ impl OrderView<'_> {
         })
     }
 
-    /// The conjuncts of one of its fields, or of a node that it refers to.
+    /// The conjuncts, in logical order, of a field of the viewed node or of a node that it refers
+    /// to.
     pub fn conjuncts_of<'g>(&self, graph: &'g Graph, node: Node) -> Cow<'g, [Conjunct]> {
         let all = &graph.node(node).conjuncts;
         match self.sorter {

@@ -10,6 +10,7 @@ use pravo_cue_library::packages::PACKAGES;
 use crate::Value;
 use crate::builtin::{Code, Failure, Function, Host, Package};
 
+/// The adapters form a square table with this many rows and columns.
 const ROW: usize = 20;
 
 macro_rules! adapters {
@@ -59,6 +60,7 @@ pub(super) fn library_packages() -> Vec<Package> {
     PACKAGES.iter().map(package).collect()
 }
 
+/// Calls the library's function number `R * ROW + C`.
 fn adapter<const R: usize, const C: usize>(
     arguments: &[Value],
     host: &mut dyn Host,

@@ -50,7 +50,7 @@ pub struct Code {
     /// The doc comments of fields, keyed by the expressions of their values. They are only kept if
     /// an imported package can ask for them.
     pub documentation: Map<ExprId, Vec<Text>>,
-    /// Whether it is kept.
+    /// Whether `documentation` is filled.
     pub is_documented: bool,
     /// Values with an alias (`X=a & {…}`), sorted. The alias means the node that the value is
     /// unified with.

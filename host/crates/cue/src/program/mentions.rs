@@ -6,12 +6,12 @@ use super::{
 };
 use crate::intern::Label;
 
-/// How many expressions are looked at before the answer is that it may be.
+/// After this many expressions, the search gives up and assumes a mention.
 const MOST_VISITED: usize = 1_000;
 
 impl Code {
-    /// Whether an expression, or one inside of it, may stand for a field of this label by naming
-    /// it.
+    /// Whether an expression, or any expression inside it, may refer to a field with this label.
+    /// The answer is also true if the expression is too large to search.
     pub(crate) fn mentions(&self, expr: ExprId, label: Label) -> bool {
         let mut stack = vec![expr];
         let mut looked = 0;
@@ -55,7 +55,7 @@ impl Code {
         false
     }
 
-    /// Whether an index may be that of a field.
+    /// Whether the expression `index` may select the member with this label.
     fn may_index(&self, index: ExprId, label: Label) -> bool {
         match self.expr(index) {
             Expr::Int(value) => label.is_index() && i64::from(label.id()) == value,
@@ -64,6 +64,7 @@ impl Code {
         }
     }
 
+    /// Appends the expressions that a struct literal directly contains to `out`.
     fn declared_parts(&self, literal: StructId, out: &mut Vec<ExprId>) {
         for declared in self.declarations(literal) {
             match declared {
@@ -76,6 +77,7 @@ impl Code {
         }
     }
 
+    /// Appends the expressions that a list literal directly contains to `out`.
     fn element_parts(&self, list: ListId, out: &mut Vec<ExprId>) {
         for element in self.list(list).map_or(&[][..], |elements| elements) {
             match element {
@@ -86,6 +88,7 @@ impl Code {
         }
     }
 
+    /// Appends the body, the `else` and the clauses of a comprehension to `out`.
     fn comprehension_parts(&self, id: ComprehensionId, out: &mut Vec<ExprId>) {
         let Some(comprehension) = self.comprehension(id) else {
             return;

@@ -5,7 +5,7 @@ use super::{Code, Declared, Element, Expr, ExprId, FunctionId, LetId, ListId, Op
 use crate::intern::Label;
 use crate::{Kinds, Number};
 
-/// How many names of names of a function are followed.
+/// The longest chain of `let`s that is followed to a predeclared function.
 const FUNCTION_ALIASES: u32 = 16;
 
 impl Code {
@@ -232,7 +232,7 @@ impl Code {
         }
     }
 
-    /// `T` of `null | T`.
+    /// The `T` of a type `null | T`. Any other type is returned unchanged.
     pub(crate) fn non_null_type(&self, declared: ExprId) -> ExprId {
         let code = self;
         let Expr::Disjunction(operands) = code.expr(declared) else {

@@ -59,7 +59,7 @@ fn is_within(graph: &Graph, node: Node, around: Node) -> bool {
         .any(|at| versions::same_node(graph, at, around))
 }
 
-/// A structural cycle of a reference, at or below a node.
+/// Finds the node at or below `node` that has a structural cycle through the reference at `span`.
 fn cycle_below(graph: &Graph, node: Node, span: Span) -> Option<Node> {
     let mut stack = vec![node];
     for _ in 0..MOST_SEARCHED_NODES {
@@ -77,7 +77,8 @@ fn cycle_below(graph: &Graph, node: Node, span: Span) -> Option<Node> {
     None
 }
 
-/// The node that is reached by following aliases at every level of the path.
+/// The node that is reached by following aliases at every level of the path of `node`. The
+/// reference at `span` is not followed.
 fn shared_node(graph: &Graph, node: Node, span: Span) -> Node {
     let path: Vec<Node> = graph.ancestors(node).take(10_000).collect();
     let mut place = NO_NODE;
@@ -95,6 +96,8 @@ fn shared_node(graph: &Graph, node: Node, span: Span) -> Node {
     place
 }
 
+/// Follows a node while it is only a reference to a named node, but not through the reference at
+/// `span`.
 fn follow_sharing(graph: &Graph, node: Node, span: Span) -> Node {
     let mut at = node;
     for _ in 0..ALIASES {

@@ -56,6 +56,8 @@ fn holders_of_errors(graph: &Graph, node: Node) -> Set<Node> {
         );
         at += 1;
     }
+
+    // Go backwards, so that each node is seen before its parent.
     let mut holders = Set::default();
     let mut holds = vec![false; nodes.len()];
     for (at, (node, above)) in nodes.iter().enumerate().rev() {
@@ -96,6 +98,8 @@ pub(crate) fn errors(graph: &Graph, order: &FieldOrder, top: Node) -> Vec<(Node,
         return out;
     }
     let holders = holders_of_errors(graph, top);
+
+    // Each node comes with whether its parent is a field that is not allowed.
     let mut stack = vec![(top, false)];
     while let Some((node, inside)) = stack.pop() {
         let node = graph.deref(node);

@@ -13,7 +13,8 @@ use crate::rules::branches;
 use crate::{Kinds, Node};
 
 impl Report<'_> {
-    /// An error as a diagnostic.
+    /// Turns an error into a diagnostic with its code, path, spans and advice. The reason is hidden
+    /// if it could reveal a sensitive value.
     pub(crate) fn diagnostic(&self, bottom: BottomId) -> Diagnostic {
         let Some(data) = self.graph.bottom_data(bottom) else {
             return Diagnostic::error("cue.eval", "error");
@@ -21,6 +22,7 @@ impl Report<'_> {
         if let Reason::Failed(diagnostic) = &data.reason {
             return (**diagnostic).clone();
         }
+
         let is_custom =
             matches!(data.reason, Reason::Custom(_)) || !self.custom_messages(data).is_empty();
         let code = match data.code {
@@ -40,6 +42,7 @@ impl Report<'_> {
         if let Some(hidden) = self.redacted(code, data) {
             return hidden;
         }
+
         let path = paths::path(self.graph, blame::cycle_node(self.graph, data));
         let closest = match &data.reason {
             Reason::Disjunction(failed) if failed.len() > 1 && !is_custom => {
@@ -57,6 +60,8 @@ impl Report<'_> {
             format!("{path}: {text}")
         };
         let mut out = Diagnostic::error(code, summary).with_path(path);
+
+        // For a disjunction, point at the branch that came closest first.
         let mut spans = closest
             .and_then(|closest| self.graph.bottom_data(closest))
             .map_or_else(Vec::new, |closest| closest.spans.clone());
@@ -80,12 +85,14 @@ impl Report<'_> {
         {
             out = out.at(span, "");
         }
+
         if let Some(help) = self.advice(data) {
             out = out.with_help(help);
         }
         out
     }
 
+    /// The help text for an error, if its reason suggests a fix.
     fn advice(&self, data: &BottomData) -> Option<String> {
         match data.reason {
             Reason::Undefined(label, node) | Reason::MayChange(label, node)

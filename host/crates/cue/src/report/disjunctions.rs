@@ -64,8 +64,8 @@ impl Report<'_> {
             .copied()
     }
 
-    /// The value and the allowed ones, if every branch conflicts with it directly and has a short
-    /// name.
+    /// Recognises a value that is not in an enumeration: every branch conflicts directly with the
+    /// same value, and has a short name. Returns that value and the branches.
     pub(super) fn enumeration(&self, data: &BottomData) -> Option<(Culprit, Vec<Culprit>)> {
         let Reason::Disjunction(failed) = &data.reason else {
             return None;
@@ -117,7 +117,8 @@ impl Report<'_> {
         )
     }
 
-    /// Why the other branches do not fit.
+    /// One line for each failed branch apart from `closest`, with the reason. Empty for an
+    /// enumeration.
     pub(super) fn other_branches(&self, data: &BottomData, closest: Option<BottomId>) -> String {
         let (Reason::Disjunction(failed), Some(closest)) = (&data.reason, closest) else {
             return String::new();
@@ -139,6 +140,7 @@ impl Report<'_> {
             .collect()
     }
 
+    /// The message of an error, preceded by its path unless the error is at the node `about`.
     fn with_path(&self, bottom: BottomId, about: Node) -> String {
         let why = self.bottom_text(bottom);
         let place = self

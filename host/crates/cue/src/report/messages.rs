@@ -12,6 +12,7 @@ impl Report<'_> {
         text
     }
 
+    /// The message of an error, before it is cut to the maximum length.
     fn reason_text(&self, bottom: BottomId) -> String {
         let Some(data) = self.graph.bottom_data(bottom) else {
             return "error".into();

@@ -30,7 +30,8 @@ impl Report<'_> {
             .any(|part| self.reveals_secret(part))
     }
 
-    /// The diagnostic of an error that may reveal a sensitive value.
+    /// A diagnostic without the reason, if the reason could reveal a sensitive value. `None` if the
+    /// error can be shown as it is.
     pub(super) fn redacted(&self, code: &str, data: &BottomData) -> Option<Diagnostic> {
         let names_types_only = matches!(
             data.reason,
@@ -58,7 +59,8 @@ impl Report<'_> {
         Some(diagnostic.at_known(known))
     }
 
-    /// The nearest node, this one or above it, whose path has no computed label that is a secret.
+    /// The nearest node, at or above `node`, whose path has no label that was computed from a
+    /// secret.
     fn above_secret_labels(&self, node: Node) -> Node {
         let mut shown = node;
         let mut at = node;

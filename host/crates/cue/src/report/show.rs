@@ -9,7 +9,7 @@ use crate::program::{Declared, Element, Expr, ExprId, ListId, StructId};
 const MOST_LISTED_MEMBERS: usize = 6;
 
 impl Report<'_> {
-    /// An expression for a message, or what kinds it has.
+    /// An expression as a message shows it. An expression without a short form is shown as `kinds`.
     pub(crate) fn expr_text(&self, expr: ExprId, kinds: Kinds) -> String {
         if let Some(scalar) = self.graph.scalar_of(expr) {
             return self.graph.scalars.display(scalar);
@@ -71,8 +71,8 @@ impl Report<'_> {
         }
     }
 
-    /// A small struct literal for a message. Not where values can be marked: a field may turn out
-    /// to be a secret.
+    /// The text of a small struct literal for a message. `None` if it is large or has more than
+    /// plain fields, and also if values can be marked, since a field may turn out to be a secret.
     fn literal_text(&self, literal: StructId) -> Option<String> {
         if self.tracer.is_active() {
             return None;

@@ -19,6 +19,7 @@ pub(crate) struct Assumptions {
     /// Who may read which draft.
     readers: Set<(Node, Reader)>,
     pub rivals: Rivals,
+    /// The fields that are assumed to stay absent.
     pub absent: Set<(Node, Label)>,
     /// Values and choices whose unfinished parts count as free of errors.
     pub valid: Set<Node>,
@@ -26,8 +27,8 @@ pub(crate) struct Assumptions {
     pub early_choices: Set<Node>,
     /// The tasks of broken cycles, which run before the others of their nodes.
     pub first: Map<Node, Set<TaskCode>>,
-    /// While those run: the risk that is accepted without searching for another cycle, and the
-    /// parked nodes that have been tried again with it.
+    /// While the tasks in `first` run: the risk that is accepted without searching for another
+    /// cycle, and the parked nodes that have been tried again with it.
     pub accepted: Option<(Risk, Set<Node>)>,
 }
 
@@ -47,7 +48,7 @@ impl Assumptions {
                     .any(|task| self.readers.contains(&(draft, (reader, *task)))))
     }
 
-    /// Makes a node a draft for some readers. Returns whether that is new.
+    /// Makes a node a draft for some readers. Returns whether the draft or any reader is new.
     pub fn add_draft(&mut self, graph: &Graph, node: Node, readers: &[Reader]) -> bool {
         let draft = versions::canonical(graph, node);
         let before = self.readers.len();
@@ -119,6 +120,7 @@ impl Schedule {
         has_assumed
     }
 
+    /// Records the assumption that cuts a link. Returns whether the assumption is new.
     fn assume(&mut self, graph: &mut Graph, link: &WeakestLink) -> bool {
         let assumptions = &mut self.assumptions;
         match *link {

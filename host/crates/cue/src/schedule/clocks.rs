@@ -17,19 +17,19 @@ const RECENT_TASKS: usize = 16;
 
 type FinishedTasks = SmallVec<[(Task, Clock); 1]>;
 
-/// The clocks of one node.
+/// The logical times at which the parts of one node were there.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct NodeClocks {
-    /// Of its conjuncts and tasks.
+    /// The clock of the node's conjuncts and tasks.
     pub own: Clock,
     pub scalar: Clock,
-    /// Of the decision of its disjunctions.
+    /// The clock of the decision of its disjunctions.
     pub choice: Clock,
-    /// Of the answers that it is unified with.
+    /// The clock of the answers that it is unified with.
     pub answers: Clock,
-    /// Of the references that have led to those.
+    /// The clock of the references that have led to those answers.
     pub questions: Clock,
-    /// Of the tasks that waited for an answer.
+    /// The clock of the tasks that waited for an answer.
     pub waits: Clock,
 }
 
@@ -73,6 +73,7 @@ impl Clocks {
         }
     }
 
+    /// Notes that a task of a node has finished at `clock`.
     pub fn note_task(&mut self, graph: &Graph, node: Node, task: Task, clock: Clock) {
         self.advance(graph, node, clock, |clocks| &mut clocks.own);
         if !clock.needs_answer() || graph.node(node).scalar.is_some() {
@@ -106,7 +107,8 @@ impl Clocks {
             .or_insert(Clock { answers, time });
     }
 
-    /// What a task waits for, apart from the values that it reads.
+    /// The clock of what a task waits for, apart from the values that it reads. `made` is the clock
+    /// at which the task was created.
     pub fn runnable(&self, graph: &Graph, node: Node, task: Task, made: Clock) -> Clock {
         let cycle = self.cycles.get(&(node, task.code())).copied();
         let own = self.of(node);
@@ -120,6 +122,7 @@ impl Clocks {
             .join(answers.unwrap_or_default(), cycle.unwrap_or_default())
     }
 
+    /// When the disjunctions of a node are decided.
     pub fn choice(&self, graph: &Graph, node: Node) -> Clock {
         self.of(versions::canonical(graph, node)).choice
     }
@@ -146,6 +149,8 @@ impl Clocks {
         graph.timeline.join(own, self.above(graph, node, false))
     }
 
+    /// When a node is settled: it has its own parts, has chosen a variant, and is sealed, as are
+    /// the targets of its references.
     pub fn settled(&mut self, graph: &Graph, node: Node) -> Clock {
         let own = graph
             .timeline
@@ -178,6 +183,7 @@ impl Clocks {
         )
     }
 
+    /// When a node is sealed. The result is cached once the node really is sealed.
     pub fn sealed(&mut self, graph: &Graph, node: Node) -> Clock {
         if let Some(known) = self.seals.get(&node) {
             return *known;
@@ -194,7 +200,8 @@ impl Clocks {
         clock
     }
 
-    /// When the ancestors of a node can no longer change it, with or without their tasks in cycles.
+    /// When the ancestors of a node can no longer change it. Their tasks that were part of a cycle
+    /// count only if `with_cycles` is set.
     fn above(&mut self, graph: &Graph, node: Node, with_cycles: bool) -> Clock {
         let mut clock = Clock::default();
         let mut path = SmallVec::<[Label; 8]>::new();
@@ -230,6 +237,8 @@ impl Clocks {
             .fold(own.choice, |all, one| graph.timeline.join(all, one))
     }
 
+    /// The joint clock of the finished tasks of a node that are filed under `label` and that
+    /// `counts` accepts.
     fn finished(
         &self,
         graph: &Graph,

@@ -1,9 +1,9 @@
 //! Breaks deadlocks among parked nodes.
 //!
 //! Parked nodes and what they wait for form a graph. When the queue is empty, a strongly connected
-//! component that waits for nothing outside itself, and so for no open question, is a deadlock. If it
-//! has no [`super::weakest_links`], one of its members is allowed to read an unfinished value. Nodes
-//! that merely wait for a deadlock are left alone: they see the finished result.
+//! component that waits for nothing outside itself, and so for no open question, is a deadlock. If
+//! it has no [`super::weakest_links`], one of its members is allowed to read an unfinished value.
+//! Nodes that merely wait for a deadlock are left alone: they see the finished result.
 //!
 //! A search starts at nodes that were parked since the last one and ends at the first deadlock, so
 //! its cost does not depend on how many other nodes are parked.
@@ -28,7 +28,7 @@ enum Awaited {
 /// What a search knows of a node.
 #[derive(Clone, Copy)]
 enum VisitState {
-    /// Its component is not complete; it has this position among the open nodes.
+    /// The node's component is not complete. The number is its position among the open nodes.
     Open(usize),
     /// It waits for an answer, directly or not.
     NeedsAnswer,
@@ -79,13 +79,17 @@ impl DeadlockSearch<'_> {
         self.schedule.parked.fresh = all;
     }
 
-    /// Breaks the first deadlock that a node leads to. This is the path-based algorithm for
-    /// strongly connected components, which completes a component only after all that it leads to.
+    /// Breaks the first deadlock that `start` leads to, and returns whether there was one. This is
+    /// the path-based algorithm for strongly connected components, which completes a component only
+    /// after all components that it leads to.
     fn release_from(&mut self, start: Node, visits: &mut Map<Node, VisitState>) -> bool {
+        // `open` holds the nodes of incomplete components, `roots` the position at which each of
+        // these components starts, and `path` the edges that the search has yet to follow.
         let mut open = vec![start];
         let mut roots = vec![0];
         let mut path = vec![(0, waiting_on(self.graph, start).into_iter())];
         visits.insert(start, VisitState::Open(0));
+
         while let Some((position, edges)) = path.last_mut() {
             self.graph.count_visits(1);
             let visit = match edges.next() {
@@ -113,6 +117,7 @@ impl DeadlockSearch<'_> {
                     continue;
                 }
             };
+
             match visit {
                 VisitState::Open(earlier) => {
                     roots.truncate(roots.partition_point(|root| *root <= earlier))
@@ -127,7 +132,8 @@ impl DeadlockSearch<'_> {
         false
     }
 
-    /// Lets some member of a deadlock go on, or finds the answer that it still needs.
+    /// Lets some member of a deadlock go on, or makes one wait for an answer that the deadlock
+    /// still needs. Returns false if neither is possible.
     fn release(&mut self, members: &[Node]) -> bool {
         let mut members = members.to_vec();
         self.schedule.parked.sort_oldest_first(&mut members);
@@ -139,6 +145,8 @@ impl DeadlockSearch<'_> {
             self.schedule.enqueue(self.graph, node);
             return true;
         }
+
+        // A closer look at single tasks may show work that can go on, or a link that can be cut.
         let waits = WaitGraph::new(self.graph, self.schedule, self.questions, Extent::Parts)
             .of_waits(members.iter().copied().map(Wait::Settled));
         let cycles = waits.cycles();
@@ -151,12 +159,14 @@ impl DeadlockSearch<'_> {
         if !runnable.is_empty() || self.schedule.break_cycles(self.graph, &cycles) {
             return true;
         }
+
         let mut inner = cycles
             .iter()
             .map(|cycle| cycle.members.iter().map(|(node, _)| *node).collect());
         if inner.any(|nodes| self.read_unfinished(nodes)) {
             return true;
         }
+
         let Some((question, node)) = questions.get(questions.len() / 2).zip(members.first()) else {
             return self.read_unfinished(members);
         };
@@ -233,7 +243,8 @@ impl DeadlockSearch<'_> {
             .any(|wait| is_eligible(self, wait) && self.force(wait))
     }
 
-    /// Returns whether the wait was not ended in this way before.
+    /// Ends a wait by accepting the awaited node as it is. Returns false if that was done before,
+    /// and for a wait for an answer.
     fn force(&mut self, wait: Wait) -> bool {
         let graph = &mut *self.graph;
         match wait {
@@ -365,6 +376,7 @@ fn waiting_on(graph: &Graph, node: Node) -> Vec<Awaited> {
     out
 }
 
+/// The operator and the operand of a conjunct that is a bound, such as `<max`.
 pub(crate) fn bound_of(graph: &Graph, conjunct: Conjunct) -> Option<(Operator, ExprId)> {
     if let Expr::Bound { operator, operand } = graph.code().expr(conjunct.expr) {
         Some((operator, operand))

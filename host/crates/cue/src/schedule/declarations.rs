@@ -77,6 +77,8 @@ pub(crate) fn comprehension_names(
         .any(|body| value_names(program, body, path, depth_left))
 }
 
+/// Whether an expression declares the field at `path` and spells out its last label. The answer is
+/// also true once `depth_left` is used up.
 fn value_names(program: &Program, value: ExprId, path: &[Label], depth_left: u32) -> bool {
     let (Some((first, rest)), Some(depth_left)) = (path.split_first(), depth_left.checked_sub(1))
     else {
@@ -107,7 +109,7 @@ fn value_names(program: &Program, value: ExprId, path: &[Label], depth_left: u32
     }
 }
 
-/// Whether an expression has no fields for certain.
+/// Whether an expression is certain to have no fields.
 pub(super) fn is_scalar(expr: Expr) -> bool {
     Scalar::literal(expr).is_some()
         || matches!(

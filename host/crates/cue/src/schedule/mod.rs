@@ -1,5 +1,5 @@
-//! When nodes are evaluated. Nothing here evaluates, and `eval`, policies and plans all use the same
-//! rules.
+//! When nodes are evaluated. Nothing here evaluates, and `eval`, policies and plans all use the
+//! same rules.
 //!
 //! # The model
 //!

@@ -33,6 +33,8 @@ impl ParkedNodes {
         self.changed = true;
     }
 
+    /// The next node to start a search at. The fresh nodes take their turn once the other
+    /// candidates are used up.
     pub fn next_candidate(&mut self) -> Option<Node> {
         while self
             .candidates

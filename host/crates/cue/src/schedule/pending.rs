@@ -79,8 +79,8 @@ pub(crate) fn may_declare(graph: &Graph, task: Task, label: Label) -> bool {
     }
 }
 
-/// Whether a waiting task may still add this field, and the error for reading it early: a cycle if
-/// a conditional names it, otherwise incomplete.
+/// If a waiting task may still add the field `label` to a node, returns the code of the error for
+/// reading the field early: a cycle if a comprehension names it, and otherwise incomplete.
 pub(crate) fn may_gain(graph: &Graph, node: Node, label: Label) -> Option<ErrorCode> {
     let mut found = None;
     let is_named = sealing::any_blocker(graph, Wait::Field(node, label), |blocker| {
@@ -104,6 +104,7 @@ pub(crate) fn may_gain(graph: &Graph, node: Node, label: Label) -> Option<ErrorC
     is_named.then_some(ErrorCode::Cycle).or(found)
 }
 
+/// Whether a node has conjuncts or tasks left to process.
 pub(crate) fn is_unfinished(graph: &Graph, node: Node) -> bool {
     let data = graph.node(node);
     (data.processed as usize) < data.conjuncts.len()

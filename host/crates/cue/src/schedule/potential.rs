@@ -1,7 +1,7 @@
 //! What code that cannot be evaluated might yield.
 //!
-//! The body of a loop over an unknown list is never evaluated, but its fields can be listed, and its
-//! references followed. Where that fails or would take too long, the result is anything.
+//! The body of a loop over an unknown list is never evaluated, but its fields can be listed, and
+//! its references followed. Where that fails or would take too long, the result is anything.
 
 use std::sync::Arc;
 
@@ -51,6 +51,7 @@ impl Potential {
         Self::Expr(value, scope)
     }
 
+    /// The value of a field, pattern or element that is declared in `scope`.
     pub fn slot(slot: Slot, scope: &Scope) -> Self {
         let scope = scope.clone();
         Self::Expr(
@@ -71,6 +72,7 @@ pub(crate) enum Scope {
     Inner(Binding, Arc<Scope>),
 }
 
+/// What a frame that has not been created would bind.
 #[derive(Clone, Copy)]
 pub(crate) enum Binding {
     Struct(StructId),
@@ -84,6 +86,7 @@ impl Scope {
         Self::Inner(binding, Arc::new(self))
     }
 
+    /// The scope that is `levels` frames further out.
     fn up(&self, graph: &Graph, levels: u32) -> Self {
         match self {
             Self::Frame(frame) => Self::Frame(graph.frame_up(*frame, levels)),
@@ -140,11 +143,13 @@ pub(crate) struct Outline {
 }
 
 impl Outline {
+    /// Lists the kinds and the members that a value might have.
     pub fn of(graph: &Graph, value: &Potential) -> Self {
         Self::search(graph, value, true)
     }
 
-    /// Takes a loop variable or `table[key]` as anything, so its cost does not grow with the data.
+    /// Like [`Self::of`], but takes a loop variable or `table[key]` as anything, so that the cost
+    /// does not grow with the data.
     pub(super) fn of_code(graph: &Graph, value: &Potential) -> Self {
         Self::search(graph, value, false)
     }
@@ -170,6 +175,7 @@ impl Outline {
         });
     }
 
+    /// Notes that any field or element may exist, with `value` as its value.
     fn add_any_members(&mut self, value: &Potential) {
         self.has_data = true;
         self.add_member(Key::ANY_FIELD, false, value.clone());
@@ -177,8 +183,10 @@ impl Outline {
     }
 }
 
+/// The state of computing one [`Outline`].
 struct OutlineSearch<'g> {
     graph: &'g Graph,
+    /// Whether a loop variable or a computed index is resolved to every member that it may be.
     lists_members: bool,
     steps: usize,
     depth: u32,
@@ -201,7 +209,7 @@ impl OutlineSearch<'_> {
         outline
     }
 
-    /// Takes one step down, unless a limit is reached.
+    /// Runs `step` one level deeper. Returns `None` if the limit on steps or depth is reached.
     fn descend<T>(&mut self, step: impl FnOnce(&mut Self) -> T) -> Option<T> {
         self.steps += 1;
         if self.steps > STEPS || self.depth >= DEPTH {
@@ -235,6 +243,7 @@ impl OutlineSearch<'_> {
         })
     }
 
+    /// Adds values that are alternatives, and returns the union of their kinds.
     fn add_either(
         &mut self,
         values: impl IntoIterator<Item = Potential>,
@@ -245,12 +254,15 @@ impl OutlineSearch<'_> {
             .fold(Kinds::NONE, |kinds, value| kinds | self.add(&value, out))
     }
 
+    /// Adds values that are unified, and returns the intersection of their kinds.
     fn add_all(&mut self, values: impl IntoIterator<Item = Potential>, out: &mut Outline) -> Kinds {
         values
             .into_iter()
             .fold(Kinds::TOP, |kinds, value| kinds & self.add(&value, out))
     }
 
+    /// Adds a node to an outline, and returns its kinds. A complete node contributes its fields,
+    /// and a template, hidden or incomplete node its conjuncts.
     fn add_node(&mut self, node: Node, out: &mut Outline) -> Kinds {
         let graph = self.graph;
         let data = self.graph.node(node);
@@ -264,6 +276,7 @@ impl OutlineSearch<'_> {
         {
             return data.kinds & self.add(&Potential::Data, out);
         }
+
         let is_complete = data.phase == Phase::Settled
             && graph.is_composite(node)
             && graph.error_code(node).is_none()
@@ -280,6 +293,7 @@ impl OutlineSearch<'_> {
         {
             return self.add_all(data.conjuncts.iter().copied().map(Potential::of), out);
         }
+
         for arc in &data.arcs {
             let field = graph.node(*arc);
             out.add_member(
@@ -291,8 +305,8 @@ impl OutlineSearch<'_> {
         data.kinds
     }
 
-    /// Adds what the comprehensions that still wait may give to a node. Those that would reach it
-    /// only through a computed label are left out, because such a label could be any.
+    /// Adds what the comprehensions that still wait may give to a node. A comprehension that would
+    /// reach the node only through a computed label is left out, because that label could be any.
     fn add_pending(&mut self, node: Node, out: &mut Outline) {
         if self.unsealed.contains(&node) {
             return;
@@ -322,6 +336,7 @@ impl OutlineSearch<'_> {
         self.unsealed.pop();
     }
 
+    /// Adds an expression to an outline, and returns the kinds that it may have.
     fn add_expr(&mut self, expr: ExprId, scope: &Scope, out: &mut Outline) -> Kinds {
         let code = self.graph.code();
         let here = |expr| Potential::Expr(expr, scope.clone());
@@ -379,6 +394,7 @@ impl OutlineSearch<'_> {
         }
     }
 
+    /// Adds the declarations of a struct literal, and returns the kinds that it may have.
     fn add_struct(&mut self, id: StructId, scope: &Scope, out: &mut Outline) -> Kinds {
         let Some(literal) = self.graph.code().struct_literal(id) else {
             return Kinds::TOP;
@@ -405,6 +421,8 @@ impl OutlineSearch<'_> {
         })
     }
 
+    /// Adds one declaration of a struct literal, and returns the kinds that it leaves to the
+    /// struct.
     fn add_declaration(&mut self, declared: &Declared, scope: &Scope, out: &mut Outline) -> Kinds {
         let (key, presence, slot) = match declared {
             Declared::Field(field) => (Key::Label(field.label), field.presence, field.slot),
@@ -444,6 +462,7 @@ impl OutlineSearch<'_> {
         }
     }
 
+    /// The `else`, if there is one, and the body of a comprehension.
     fn bodies(&self, id: u32, scope: &Scope) -> Vec<Potential> {
         let Some(comprehension) = self.graph.code().comprehension(ComprehensionId(id)) else {
             return Vec::new();
@@ -471,6 +490,8 @@ impl OutlineSearch<'_> {
         Kinds::LIST
     }
 
+    /// Adds what a call may return, and returns its kinds. A function that can return a struct or a
+    /// list may have any members, and may pass on its arguments.
     fn add_call(
         &mut self,
         call: ExprId,
@@ -496,6 +517,7 @@ impl OutlineSearch<'_> {
             Some(function) if !function.result.intersects(COMPOSITE) => return function.result,
             _ => {}
         }
+
         for (index, argument) in arguments.enumerate() {
             let parameter = function.and_then(|function| function.parameters.get(index));
             if parameter.is_none_or(|parameter| parameter.kinds.intersects(COMPOSITE)) {
@@ -546,6 +568,8 @@ impl OutlineSearch<'_> {
             .unwrap_or_else(|| vec![Potential::Anything])
     }
 
+    /// The values that a reference may stand for, or nothing if that cannot be told. Any other
+    /// expression is returned as it is.
     fn targets(&mut self, expr: ExprId, scope: &Scope) -> Vec<Potential> {
         let graph = self.graph;
         let code = self.graph.code();
@@ -596,7 +620,8 @@ impl OutlineSearch<'_> {
         }
     }
 
-    /// A field of a literal that is not evaluated. Whatever the literal is unified with can add to it.
+    /// The possible values of the field `label` of a literal that is not evaluated. Whatever the
+    /// literal is unified with can add to the field.
     fn sibling(&self, literal: StructId, label: Label, scope: &Scope) -> Vec<Potential> {
         let code = self.graph.code();
         let mut values = Vec::new();
@@ -619,7 +644,8 @@ impl OutlineSearch<'_> {
         values
     }
 
-    /// The values of the member with a label, or of all regular fields and elements.
+    /// The possible values of the member of `whole` with a label. Without a label, those of all its
+    /// regular fields and elements.
     fn members(&mut self, whole: &Potential, label: Option<Label>) -> Vec<Potential> {
         if label.is_none() && !self.lists_members {
             return vec![Potential::Anything];

@@ -59,6 +59,7 @@ impl Schedule {
         }
     }
 
+    /// Whether a reader no longer has to wait for `wait`.
     pub(crate) fn has_ended(&self, graph: &Graph, questions: &Questions, wait: Wait) -> bool {
         match wait {
             Wait::Settled(node) => {
@@ -81,6 +82,7 @@ impl Schedule {
         }
     }
 
+    /// Whether any of the waits of a node has ended.
     pub(crate) fn is_ready(&self, graph: &Graph, questions: &Questions, node: Node) -> bool {
         graph.state(node).is_none_or(|state| {
             state
@@ -90,6 +92,7 @@ impl Schedule {
         })
     }
 
+    /// Sets a node aside until `wait`, or another of its waits, ends.
     pub(crate) fn park(
         &mut self,
         graph: &mut Graph,
@@ -113,7 +116,7 @@ impl Schedule {
         }
     }
 
-    /// Queues the nodes that wait for this one.
+    /// Queues the nodes that wait for `node`.
     #[inline]
     pub(crate) fn wake(&mut self, graph: &mut Graph, node: Node) {
         if graph
@@ -124,8 +127,8 @@ impl Schedule {
         }
     }
 
-    /// Queues those waiters of an unsettled node that can go on, such as the fields that only a task
-    /// which has now finished could change.
+    /// Queues those waiters of an unsettled node that can go on, such as the fields that only a
+    /// task which has now finished could change.
     pub(super) fn wake_ready(&mut self, graph: &mut Graph, questions: &Questions, node: Node) {
         if graph
             .state(node)
@@ -168,7 +171,7 @@ impl Schedule {
         }
     }
 
-    /// Has a parked node run again, whether or not a wait has ended.
+    /// Queues a parked node again, whether or not a wait has ended.
     pub(crate) fn retry(&mut self, graph: &mut Graph, node: Node) {
         graph.clear(node, Flags::PARKED);
         self.enqueue(graph, node);
@@ -185,7 +188,7 @@ pub(crate) fn count_host_copies(graph: &mut Graph, tracer: &Tracer, node: Node) 
     }
 }
 
-/// Has whatever a parked node waits for wake it.
+/// Registers a parked node with each node and question that it waits for, so that they wake it.
 pub(crate) fn register_waits(graph: &mut Graph, questions: &mut Questions, node: Node) {
     for wait in graph.state_mut(node).waits.clone() {
         if let Wait::Answer(question) = wait {

@@ -7,6 +7,7 @@ use crate::graph::{Graph, Task};
 use crate::intern::Label;
 use crate::program::{ComprehensionId, Declared, Expr, ExprId, Slot, StructId};
 
+/// Whether a task may change the value at `path` below its node.
 pub(crate) fn of_task(graph: &Graph, task: Task, path: &[Label]) -> bool {
     match task {
         Task::Conjunct(conjunct) | Task::List(conjunct) => {
@@ -52,6 +53,7 @@ pub(crate) fn may_compute(graph: &Graph, expr: ExprId, label: Label) -> bool {
     }
 }
 
+/// Whether the body or the `else` of a comprehension may change the value at `path`.
 fn of_comprehension(graph: &Graph, id: ComprehensionId, path: &[Label], depth_left: u32) -> bool {
     graph.code().comprehension(id).is_some_and(|found| {
         let mut bodies = found.fallback.into_iter().chain([found.value]);
@@ -59,6 +61,8 @@ fn of_comprehension(graph: &Graph, id: ComprehensionId, path: &[Label], depth_le
     })
 }
 
+/// Whether unifying with `value` may change what is at `path`. The answer is also true once
+/// `depth_left` is used up.
 fn of_value(graph: &Graph, value: ExprId, path: &[Label], depth_left: u32) -> bool {
     let (Some(first), Some(depth_left)) = (path.first(), depth_left.checked_sub(1)) else {
         return true;
@@ -82,6 +86,7 @@ fn of_value(graph: &Graph, value: ExprId, path: &[Label], depth_left: u32) -> bo
     }
 }
 
+/// Whether a declaration may change the value at `path` below its struct.
 fn of_declaration(graph: &Graph, declared: &Declared, path: &[Label], depth_left: u32) -> bool {
     let Some((first, rest)) = path.split_first() else {
         return true;

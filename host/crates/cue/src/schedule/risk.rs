@@ -8,7 +8,7 @@ use crate::intern::Label;
 use crate::program::Declared;
 use crate::{Kinds, Node};
 
-/// From the lowest to the highest.
+/// The risk of ignoring a blocker. The variants are ordered from the lowest risk to the highest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Risk {
     /// With its references followed, the task cannot change what is read:
@@ -50,6 +50,7 @@ struct PathMatch {
     is_named: bool,
 }
 
+/// The risk that a reader goes wrong if it ends `wait` although `blocker` has not finished.
 pub(super) fn of(graph: &Graph, wait: Wait, blocker: &Blocker) -> Risk {
     let Blocker { holder, path, work } = blocker;
     let need = match wait {
@@ -59,6 +60,7 @@ pub(super) fn of(graph: &Graph, wait: Wait, blocker: &Blocker) -> Risk {
         Wait::Sealed(node) => ReaderNeed::Value(node),
         _ => ReaderNeed::Presence,
     };
+
     let task = match *work {
         Work::Task(Task::Conjunct(_) | Task::List(_)) if wait.node() == Some(*holder) => {
             return Risk::Certain;
@@ -84,11 +86,13 @@ pub(super) fn of(graph: &Graph, wait: Wait, blocker: &Blocker) -> Risk {
             };
         }
     };
+
     let Some(PathMatch { prefix, is_named }) =
         closest_match(graph, &output(graph, *holder, task), path, need)
     else {
         return Risk::Unrelated;
     };
+
     let input = graph.finality.wait_of(*holder, task).and_then(Wait::node);
     let reads_elsewhere = input.is_some_and(|input| !graph.is_at_or_below(input, *holder));
     // `for name, _ in services {services: (name): …}` mostly repeats the labels that it has read.
@@ -104,6 +108,7 @@ pub(super) fn of(graph: &Graph, wait: Wait, blocker: &Blocker) -> Risk {
             is_named: false,
         };
     }
+
     let prefix = if is_named && prefix == path.len() {
         usize::MAX
     } else {
@@ -137,7 +142,8 @@ fn output(graph: &Graph, node: Node, task: Task) -> Potential {
     })
 }
 
-/// The closest match of a value with a path, unless it cannot change what is needed there.
+/// How closely `value` spells out `path`, by the member that matches best. `None` if `value` cannot
+/// change what the reader needs there.
 fn closest_match(
     graph: &Graph,
     value: &Potential,
@@ -178,7 +184,8 @@ fn closest_match(
     matches.max()
 }
 
-/// If a value may give a struct or a list more members: whether it names one.
+/// `None` if `value` cannot give the struct or list `node` more members. Otherwise, whether it
+/// names a new member by a fixed label.
 fn adds_members(graph: &Graph, value: &Outline, node: Node) -> Option<bool> {
     let is_list = graph.kinds(node) == Kinds::LIST;
     let members = value.members.iter().filter(|member| !member.is_constraint);

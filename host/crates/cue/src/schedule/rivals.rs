@@ -1,8 +1,8 @@
 //! Comprehensions that read a draft which the others can change.
 //!
 //! Each sees what those before it have added. If they ran as their answers arrive, the same program
-//! would be complete in one plan and refused in the next. So none finishes while another waits for an
-//! answer that might already have arrived.
+//! would be complete in one plan and refused in the next. So none finishes while another waits for
+//! an answer that might already have arrived.
 
 use super::risk::{self, Risk};
 use super::sealing::{self, Work};
@@ -15,7 +15,8 @@ use crate::{Map, Node, Set};
 pub(crate) struct Rivals {
     /// The comprehensions that have been held back.
     pub held: Vec<(Node, ComprehensionId)>,
-    /// Those that may not be, because the host needs their result for its answers.
+    /// The comprehensions that must not be held back, because the host needs their result for its
+    /// answers.
     pub released: Set<(Node, ComprehensionId)>,
     /// The tasks of broken cycles that wait for such an answer, with the number of answers so far.
     pub suspended: Map<Node, (usize, Set<TaskCode>)>,

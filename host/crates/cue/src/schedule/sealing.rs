@@ -19,10 +19,12 @@ pub(super) struct Blocker {
     pub work: Work,
 }
 
+/// The kind of work that a [`Blocker`] has left.
 #[derive(Clone, Copy)]
 pub(super) enum Work {
-    /// It has not unified all its conjuncts or answers.
+    /// The node has not unified all its conjuncts or answers.
     Expansion,
+    /// The node has yet to choose a variant.
     Disjunction,
     Task(Task),
     /// A task that only adds to a struct around the path.
@@ -49,7 +51,8 @@ pub(crate) fn can_settle(graph: &Graph, node: Node) -> bool {
     graph.is_released(node) || !any_blocker(graph, Wait::Sealed(node), |_| true)
 }
 
-/// Visits what keeps a wait for a seal or a field from ending, until `visit` returns true.
+/// Calls `visit` for each blocker that keeps a wait for a seal or a field from ending, until
+/// `visit` returns true. Returns whether it did.
 pub(super) fn any_blocker(
     graph: &Graph,
     wait: Wait,
@@ -108,10 +111,11 @@ fn open_parent(graph: &Graph, node: Node) -> Option<Node> {
     })
 }
 
+/// A search for blockers. Each method returns true as soon as `visit` does.
 struct BlockerSearch<'s> {
     graph: &'s Graph,
     visit: &'s mut dyn FnMut(Blocker) -> bool,
-    /// References can form a cycle.
+    /// The nodes whose sources have been searched, since references can form a cycle.
     followed: Set<Node>,
 }
 
@@ -125,13 +129,14 @@ impl<'s> BlockerSearch<'s> {
         }
     }
 
+    /// Reports one blocker to `visit`.
     fn found(&mut self, holder: Node, path: &[Label], work: Work) -> bool {
         let path = Path::from_slice(path);
         (self.visit)(Blocker { holder, path, work })
     }
 
-    /// Searches the ancestors of a node. A task is nearby if it reaches the path without its last
-    /// `slack` labels.
+    /// Searches the ancestors of `node` for work that may change `path` below it. A task is nearby
+    /// if it only reaches the path without its last `slack` labels.
     fn above(&mut self, mut node: Node, mut path: Path, slack: usize) -> bool {
         while let Some(parent) = open_parent(self.graph, node) {
             path.insert(0, self.graph.node(node).label);
@@ -143,6 +148,8 @@ impl<'s> BlockerSearch<'s> {
         false
     }
 
+    /// Searches the work of `node` itself, and of the nodes that it refers to, for what may change
+    /// `path` below it. See [`Self::above`] for `slack`.
     fn within(&mut self, node: Node, path: &[Label], slack: usize) -> bool {
         let graph = self.graph;
         let data = self.graph.node(node);
@@ -165,7 +172,8 @@ impl<'s> BlockerSearch<'s> {
             || tasks.any(|work| self.found(node, path, work))
     }
 
-    /// In `copy: original, if on {original: size: 2}`, the condition blocks `copy.size` too.
+    /// Searches above the nodes that `node` refers to. In `copy: original, if on {original: size:
+    /// 2}`, the condition blocks `copy.size` too.
     fn sources(&mut self, node: Node, path: &[Label]) -> bool {
         let graph = self.graph;
         let sources = graph.state(node).map_or(&[][..], |state| &state.sources);

@@ -1,14 +1,14 @@
 //! Finds the nodes that wait for a single answer before the host has given any.
 //!
-//! If no struct needs that answer together with another, they do the same whenever it arrives. They
-//! keep the order in which they get their parts, which is the released one, and which logical time
-//! can only approximate.
+//! If no struct needs that answer together with another, these nodes do the same whenever it
+//! arrives. They keep the order in which they get their parts. Released versions use that order,
+//! and logical time can only approximate it.
 
 use crate::graph::Graph;
 use crate::hosting::Questions;
 use crate::{Map, Node, QuestionId, Set};
 
-/// Each such node with its question.
+/// Maps each node that waits for a single answer to the question.
 pub(crate) fn find(graph: &Graph, questions: &Questions) -> Map<Node, QuestionId> {
     let waiters = |node| graph.state(node).map_or(&[][..], |state| &state.waiters);
     // `None` stands for several questions.
@@ -32,6 +32,8 @@ pub(crate) fn find(graph: &Graph, questions: &Questions) -> Map<Node, QuestionId
             open.extend(waiters(node));
         }
     }
+
+    // Exclude the answers that some struct needs together with another.
     let is_shared =
         |node: &Node| awaited.get(node) == Some(&None) && !graph.node(*node).structs.is_empty();
     let sole = awaited

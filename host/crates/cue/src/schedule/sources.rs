@@ -55,6 +55,8 @@ pub(crate) fn of_questions(graph: &Graph, tracer: &Tracer, questions: &Questions
 }
 
 impl DependencySearch<'_> {
+    /// The set of hosted nodes with questions that a vertex depends on, directly or not. Each is
+    /// represented by the source of its first question.
     fn sources(&mut self, vertex: DependencyVertex) -> SetId {
         if let Some(known) = self.found.get(&vertex) {
             return *known;
@@ -80,6 +82,7 @@ impl DependencySearch<'_> {
         all
     }
 
+    /// The vertices that a vertex depends on directly.
     fn edges(&self, vertex: DependencyVertex) -> Vec<DependencyVertex> {
         let graph = self.graph;
         let arcs = |node| graph.node(node).arcs.iter().map(|arc| graph.deref(*arc));
@@ -106,6 +109,7 @@ impl DependencySearch<'_> {
         }
     }
 
+    /// The vertex for all of a node: its owner if it is hosted, and otherwise its tree.
     fn whole(&self, node: Node) -> DependencyVertex {
         match self.graph.state(node).and_then(|state| state.owner) {
             Some(owner) if self.graph.has(node, Flags::HOSTED) => {

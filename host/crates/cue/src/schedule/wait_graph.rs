@@ -9,20 +9,22 @@ use crate::graph::{Flags, Graph, Phase, Reader, Task, TaskCode, Wait};
 use crate::hosting::Questions;
 use crate::{Node, QuestionId, Set};
 
+/// Something that waits, or is waited for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum WaitVertex {
     Wait(Wait),
     /// The tasks of a node that run the same code. A loop can make thousands.
     Tasks(Node, TaskCode),
-    /// The tasks of a struct that can go on without them.
+    /// The tasks of a struct, where the struct could also go on without them.
     OwnTasks(Node),
-    /// A search for errors in a node, with its reader and the part that this waits for.
+    /// A search for errors in a node, with the reader and the part that the reader waits for.
     Search(Node, Reader, Wait),
     /// Work that can go on. Whatever waits for it is not in a deadlock.
     Running,
 }
 
 impl WaitVertex {
+    /// The node, and possibly the task, that reads on behalf of this vertex.
     pub fn reader(self) -> Option<Reader> {
         match self {
             Self::Wait(Wait::Settled(node)) => Some((node, None)),
@@ -32,6 +34,7 @@ impl WaitVertex {
     }
 }
 
+/// Why one vertex waits for another.
 pub(super) enum WaitEdge {
     Needs,
     Blocked(Blocker),
@@ -40,8 +43,9 @@ pub(super) enum WaitEdge {
 /// How much of the graph is built.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Extent {
-    /// Of many tasks that run the same code, only the middle one is followed. About half of them are
-    /// done when that one is, so whatever needs them all looks again a logarithmic number of times.
+    /// Of many tasks that run the same code, only the middle one is followed. About half of them
+    /// are done when that one is, so whatever needs them all looks again a logarithmic number of
+    /// times.
     Sample,
     /// The one wait of each task.
     Tasks,
@@ -59,11 +63,12 @@ pub(crate) struct WaitGraph<'e> {
     extent: Extent,
     /// The node on the call stack whose tasks have all had their turn.
     stalled: Option<Node>,
-    /// In the order in which they were found.
+    /// The vertices, in the order in which they were found.
     vertices: Vec<WaitVertex>,
     known: Set<WaitVertex>,
+    /// How many vertices have had their edges added.
     explored: usize,
-    /// Those of one vertex are adjacent.
+    /// The edges, which are stored only for [`Extent::Parts`]. Those from one vertex are adjacent.
     pub(super) edges: Vec<(WaitVertex, WaitVertex, WaitEdge)>,
     /// The nodes that can go on by themselves, each with the wait that has ended.
     pub runnable: Vec<(Node, Option<Wait>)>,
@@ -90,6 +95,7 @@ impl<'e> WaitGraph<'e> {
         }
     }
 
+    /// Builds the graph from those of some waits that have not ended.
     pub fn of_waits(mut self, waits: impl IntoIterator<Item = Wait>) -> Self {
         for wait in waits {
             if let Some(vertex) = self.unless_ended(wait) {
@@ -100,7 +106,7 @@ impl<'e> WaitGraph<'e> {
         self
     }
 
-    /// Starts at some tasks of the node that is being settled.
+    /// Builds the graph from some tasks of the node that is being settled.
     pub fn of_stalled(mut self, node: Node, tasks: impl IntoIterator<Item = TaskCode>) -> Self {
         self.stalled = Some(node);
         tasks
@@ -142,7 +148,8 @@ impl<'e> WaitGraph<'e> {
         }
     }
 
-    /// Returns whether there is a target.
+    /// Adds the vertex `to` and an edge to it, unless it is `None`. Returns whether there is such a
+    /// vertex.
     fn connect(&mut self, from: WaitVertex, to: Option<WaitVertex>, edge: WaitEdge) -> bool {
         let Some(to) = to else { return false };
         self.add(to);
@@ -152,6 +159,8 @@ impl<'e> WaitGraph<'e> {
         true
     }
 
+    /// Adds the edges of every vertex that has not been explored yet, including the vertices that
+    /// this finds.
     fn explore(&mut self) {
         while let Some(&vertex) = self.vertices.get(self.explored) {
             self.explored += 1;
@@ -166,6 +175,7 @@ impl<'e> WaitGraph<'e> {
         }
     }
 
+    /// The vertex for a wait, or `None` if the wait has ended.
     fn unless_ended(&self, wait: Wait) -> Option<WaitVertex> {
         // A scalar does not end the wait of a reader that needs the fields too.
         let Wait::Settled(node) = wait else {
@@ -218,6 +228,7 @@ impl<'e> WaitGraph<'e> {
         true
     }
 
+    /// Adds an edge to each part that a search for errors still waits for.
     fn add_search(&mut self, from: WaitVertex, reader: Reader, wait: Wait) {
         let search = self.graph.finality.searches.get(&(reader, wait));
         for part in search.into_iter().flat_map(|(_, parts)| parts) {
@@ -229,6 +240,8 @@ impl<'e> WaitGraph<'e> {
         self.graph.has(node, Flags::ON_STACK) && self.stalled != Some(node)
     }
 
+    /// Adds the edges for what keeps a node from settling. A node that is neither waiting nor on
+    /// the call stack is listed as runnable.
     fn add_node(&mut self, from: WaitVertex, node: Node) {
         let graph = self.graph;
         let state = self.graph.state(node);
@@ -253,6 +266,7 @@ impl<'e> WaitGraph<'e> {
                 is_waiting |= self.add_task(from, node, *task);
             }
         }
+
         let is_parked = is_waiting && graph.has(node, Flags::PARKED);
         if !is_parked && !graph.has(node, Flags::ON_STACK) {
             self.add_runnable(from, node);
@@ -263,18 +277,22 @@ impl<'e> WaitGraph<'e> {
         }
     }
 
+    /// Lists a node as able to go on, so that `from` is not in a deadlock.
     fn add_runnable(&mut self, from: WaitVertex, node: Node) {
         let wait = self.graph.state(node).and_then(|state| state.waits.last());
         self.runnable.push((node, wait.copied()));
         self.connect(from, Some(WaitVertex::Running), WaitEdge::Needs);
     }
 
+    /// Adds an edge to the seal of a node, unless the node is sealed or a draft.
     fn add_seal(&mut self, from: WaitVertex, node: Node) {
         if !self.schedule.assumptions.is_draft(self.graph, node) {
             self.connect(from, self.unless_ended(Wait::Sealed(node)), WaitEdge::Needs);
         }
     }
 
+    /// Adds an edge to each task of a struct and, unless the struct is choosing a variant, to its
+    /// seal.
     fn add_own_tasks(&mut self, from: WaitVertex, holder: Node) {
         let graph = self.graph;
         for task in graph.tasks_near(holder, &[]) {
@@ -294,6 +312,7 @@ impl<'e> WaitGraph<'e> {
         }
     }
 
+    /// Adds the edges for the tasks of a node that run `code`.
     fn add_tasks(&mut self, from: WaitVertex, node: Node, code: TaskCode) {
         let is_due = self.schedule.assumptions.first.contains_key(&node);
         if is_due || !self.graph.has(node, Flags::PARKED | Flags::ON_STACK) {
@@ -317,7 +336,7 @@ impl<'e> WaitGraph<'e> {
         }
     }
 
-    /// Returns whether the task waits.
+    /// Adds the edges for the wait of one task. Returns whether the task still waits.
     fn add_task(&mut self, from: WaitVertex, node: Node, task: Task) -> bool {
         let finality = &self.graph.finality;
         let is_running = self.is_running(node) && finality.running.contains(&(node, task));
@@ -331,6 +350,7 @@ impl<'e> WaitGraph<'e> {
         is_waiting
     }
 
+    /// Adds an edge to each blocker of a wait for a seal or a field.
     fn add_blockers(&mut self, from: WaitVertex, wait: Wait) {
         // A field that is there belongs to a variant, which has to be chosen first.
         if let Wait::Field(node, label) = wait

@@ -1,7 +1,7 @@
 //! Predicts in which order the waiting tasks finish if one hosted node answers alone.
 //!
-//! An answer reaches the tasks of a node along several paths, and wakes the node once for each. Here,
-//! the second list is ready first, and so its labels come first:
+//! An answer reaches the tasks of a node along several paths, and wakes the node once for each.
+//! Here, the second list is ready first, and so its labels come first:
 //!
 //! ```cue
 //! for names in [json.Unmarshal(file.content).a, json.Unmarshal(file.content).b] {
@@ -65,7 +65,7 @@ fn waiters(graph: &Graph, node: Node) -> &[Node] {
     graph.state(node).map_or(&[], |state| &state.waiters)
 }
 
-/// All that waits for an answer, directly or not.
+/// The waits of all nodes that wait for an answer, directly or not.
 #[derive(Default)]
 struct AnswerWaits {
     by_node: Map<Node, SmallVec<[Wait; 2]>>,
@@ -78,6 +78,7 @@ struct AnswerWaits {
 }
 
 impl AnswerWaits {
+    /// Collects the waits, starting at the nodes that wait directly for a question.
     fn of(graph: &Graph, questions: &Questions) -> Self {
         let mut all = Self::default();
         let mut open = Vec::from_iter(questions.iter().flat_map(|(_, question)| &question.waiters));
@@ -140,6 +141,7 @@ impl AnswerWaits {
     }
 }
 
+/// The state of one node in the simulation.
 #[derive(Default)]
 struct NodeProgress {
     /// Whether one of its waits has ended since it last ran.
@@ -152,6 +154,7 @@ struct NodeProgress {
     ended: BTreeSet<usize>,
 }
 
+/// Imitates the queue without evaluating anything, to see in which wake each wait ends.
 struct WakeSimulation<'s> {
     graph: &'s Graph,
     waits: &'s AnswerWaits,
@@ -164,10 +167,13 @@ struct WakeSimulation<'s> {
     /// The nodes that the running one has unblocked.
     progressed: Vec<Node>,
     wake: Wake,
+    /// The result: the wake in which each wait has ended.
     ends: Map<Waiter, Wake>,
 }
 
 impl WakeSimulation<'_> {
+    /// Simulates what happens if one hosted node gives all its `answers`, and no other node
+    /// answers.
     fn run(&mut self, questions: &Questions, answers: &[QuestionId]) {
         (self.nodes, self.unblocked) = Default::default();
         self.wake.source = answers[0].0;
@@ -200,19 +206,22 @@ impl WakeSimulation<'_> {
         }
     }
 
-    /// Has a node look at a wait when it next runs. Returns whether it has that wait.
+    /// Makes a node check one of its waits when it next runs. Returns whether the node has that
+    /// wait.
     fn offer(&mut self, waiter @ (node, _): Waiter) -> bool {
         let position = self.waits.positions.get(&waiter);
         self.progress(node).candidates.extend(position);
         position.is_some()
     }
 
+    /// Ends a wait, and makes its node ready to run.
     fn end(&mut self, waiter @ (node, _): Waiter) {
         if self.offer(waiter) {
             self.make_ready(node);
         }
     }
 
+    /// Marks a node as ready. The first time, its waiters are told to check on it.
     fn make_ready(&mut self, node: Node) {
         self.progress(node).is_ready = true;
         if self.announced.insert(node) {
@@ -222,6 +231,8 @@ impl WakeSimulation<'_> {
         }
     }
 
+    /// Runs a node if it is ready, and records the waits that end in this wake. Once all its waits
+    /// have ended, the node settles and wakes its waiters.
     fn attempt(&mut self, node: Node) {
         let graph = self.graph;
         let waits = self.waits.by_node.get(&node);
@@ -234,6 +245,7 @@ impl WakeSimulation<'_> {
         if !sealing::is_sealed(graph, node) {
             self.demand(graph.node(node).parent);
         }
+
         let mut ended = Vec::new();
         while let Some(position) = self.progress(node).candidates.pop_first() {
             let has_ended = match waits[position] {
@@ -248,6 +260,7 @@ impl WakeSimulation<'_> {
         self.wake.number += 1;
         self.ends
             .extend(ended.into_iter().map(|waiter| (waiter, self.wake)));
+
         let own = self.progress(node);
         (own.is_running, own.is_ready) = (false, false);
         own.is_settled = own.ended.len() == waits.len();
@@ -259,13 +272,14 @@ impl WakeSimulation<'_> {
         }
     }
 
-    /// Runs a node for another. Returns whether it has settled.
+    /// Runs a node because another node needs it. Returns whether it has settled.
     fn demand(&mut self, node: Node) -> bool {
         stacker::maybe_grow(64 * 1024, 1024 * 1024, || self.attempt(node));
         self.progress(node).is_settled
     }
 
-    /// Notes that the tasks with a wait have finished.
+    /// Notes that the tasks with this wait have finished, and ends the waits that have no other
+    /// blocker left.
     fn unblock(&mut self, tasks: Waiter) {
         for &waiter @ (node, _) in self.waits.blocked.get(&tasks).into_iter().flatten() {
             let finished = self.unblocked.entry(waiter).or_default();

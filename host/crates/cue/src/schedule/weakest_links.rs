@@ -24,16 +24,18 @@ pub(super) enum WeakestLink {
     Release(Node),
     Absent(Node, Label),
     Valid(Node),
-    /// A struct goes on without its own tasks: it chooses a variant, or lets them see its fields, as
-    /// in `all: {for name, _ in all {(name): …}}`.
+    /// A struct goes on without its own tasks: it chooses a variant, or lets them see its fields,
+    /// as in `all: {for name, _ in all {(name): …}}`.
     OwnTasks(Node),
 }
 
+/// Edges as their start, their end and their data.
 type Edges<T> = Vec<(WaitVertex, WaitVertex, T)>;
 
 impl WaitGraph<'_> {
-    /// In each cycle, cuts all edges of the lowest risk. If every member still waits for another,
-    /// smaller cycles are left, and the same is done with those.
+    /// Finds the cycles that wait for nothing outside themselves, each with the links to cut. In
+    /// each cycle, all edges of the lowest risk are cut. If every member then still waits for
+    /// another, the same is done with the smaller cycles that are left.
     pub fn cycles(&self) -> Vec<Cycle> {
         let all = self.edges.iter().map(|(from, to, edge)| (*from, *to, edge));
         let components = closed_components(all.collect()).into_iter();
@@ -49,6 +51,8 @@ impl WaitGraph<'_> {
             let is_kept = |edge: &&(_, _, Risk)| edge.2 > lowest || lowest == Risk::Certain;
             let kept = Vec::from_iter(edges.iter().filter(is_kept).copied());
             let waiting = Set::from_iter(kept.iter().map(|edge| edge.0));
+
+            // A vertex is free if all its edges are cut.
             let mut vertices = Vec::from_iter(edges.iter().map(|edge| edge.0));
             vertices.dedup();
             let mut free =
@@ -57,6 +61,7 @@ impl WaitGraph<'_> {
                 open.extend(closed_components(kept));
                 continue;
             }
+
             let best = free.iter().map(|at| self.doubt(*at)).min();
             free.retain(|at| lowest == Risk::Unrelated || Some(self.doubt(*at)) == best);
             cycles.push(Cycle {
@@ -70,6 +75,7 @@ impl WaitGraph<'_> {
         cycles
     }
 
+    /// Replaces the data of each edge of a cycle by the risk of cutting the edge.
     fn with_risks(&self, edges: Edges<&WaitEdge>) -> Edges<Risk> {
         // In a cycle of plain values, such as `c: *{n: d} | {n: 1}, d: c.n + 1`, an error is to be
         // expected.
@@ -101,9 +107,9 @@ impl WaitGraph<'_> {
         )
     }
 
-    /// Orders links of equal risk. A default, an empty map and an absent field are there to be
-    /// filled, so in `for k, v in overrides {(k): v}, if web.size > 1 {(name): …}` the loop goes
-    /// first.
+    /// The sort key for free vertices of equal risk: those with the lowest are released. A default,
+    /// an empty map and an absent field are there to be filled, so in `for k, v in overrides {(k):
+    /// v}, if web.size > 1 {(name): …}` the loop goes first.
     fn doubt(&self, vertex: WaitVertex) -> u8 {
         let WaitVertex::Wait(Wait::Sealed(node)) = vertex else {
             return 3;
@@ -119,6 +125,8 @@ impl WaitGraph<'_> {
         }
     }
 
+    /// The assumptions that let the `free` vertices go on, once the edges with a risk up to `cut`
+    /// are removed from a cycle.
     fn links(&self, free: &[WaitVertex], edges: &Edges<Risk>, cut: Risk) -> Vec<WeakestLink> {
         let mut waiters: Map<WaitVertex, Vec<WaitVertex>> = Map::default();
         let mut contested = Set::default();
@@ -132,6 +140,8 @@ impl WaitGraph<'_> {
                 contested.insert(*from);
             }
         }
+
+        // A wait for a seal ends with a draft, unless the node has to settle for good.
         let waiters_of = |vertex| waiters.get(&vertex).into_iter().flatten().copied();
         let seal = |node| {
             let own = WaitVertex::Wait(Wait::Settled(node));
@@ -156,6 +166,7 @@ impl WaitGraph<'_> {
                 .chain(direct.iter().copied());
             WeakestLink::Draft(node, all.filter_map(WaitVertex::reader).collect())
         };
+
         let link = |vertex: &WaitVertex| match *vertex {
             WaitVertex::Wait(Wait::Sealed(node)) => Some(seal(node)),
             WaitVertex::Wait(Wait::Field(node, label)) => Some(WeakestLink::Absent(node, label)),
@@ -176,6 +187,7 @@ fn closed_components<T>(edges: Edges<T>) -> Vec<Edges<T>> {
             [from, to].map(|at| *indexes.entry(*at).or_insert_with(|| graph.add_node(())));
         graph.add_edge(from, to, ());
     }
+
     let mut component_of = vec![0; graph.node_count()];
     let mut components: Vec<Option<Edges<T>>> = Vec::new();
     for members in kosaraju_scc(&graph) {
@@ -184,6 +196,8 @@ fn closed_components<T>(edges: Edges<T>) -> Vec<Edges<T>> {
             .for_each(|at| component_of[at.index()] = components.len());
         components.push(Some(Vec::new()));
     }
+
+    // An edge that leaves a component turns the component into `None`.
     for (ends, edge) in graph.raw_edges().iter().zip(edges) {
         let [from, to] = [ends.source(), ends.target()].map(|at| component_of[at.index()]);
         match &mut components[from] {

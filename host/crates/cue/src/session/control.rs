@@ -26,7 +26,7 @@ pub enum Want {
     Value,
     /// Everything below it too.
     Final,
-    /// Of a hosted node: everything below it that is part of its body. What only the template
+    /// For a hosted node: everything below it that is part of its body. What only the template
     /// declares is evaluated when it is read.
     Body,
 }
@@ -58,8 +58,9 @@ impl Session {
             .push(Label::regular(graph.scalars.texts.text(name)));
     }
 
-    /// Sets up a session whose code checks the data in a file. It then cannot add to what it
-    /// derives from that, and `&&` and `||` skip a right operand that may refer to a missing field.
+    /// Sets up a session whose code checks the data in `file`. The code then cannot add to values
+    /// that it derives from the data, and `&&` and `||` skip a right operand that may refer to a
+    /// missing field.
     #[doc(hidden)]
     pub fn check_given_data(&mut self, file: pravo_diag::FileId) {
         self.eval.tracer.given.file = Some(file);
@@ -85,7 +86,7 @@ impl Session {
         &self.eval.program
     }
 
-    /// Wants a node.
+    /// Asks the next [`Self::run`] to evaluate a node as far as `want` says.
     pub fn want(&mut self, node: Node, want: Want) {
         match want {
             Want::Value => self.eval.schedule.want_value(self.eval.graph.deref(node)),

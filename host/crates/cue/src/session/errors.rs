@@ -24,6 +24,7 @@ impl Session {
         let Some(data) = self.eval.graph.bottom_data(bottom) else {
             return Vec::new();
         };
+
         let describe = |part: BottomId| {
             (
                 self.eval.graph.code_of(part),

@@ -32,8 +32,8 @@ pub struct Failure {
 
 #[doc(hidden)]
 impl Session {
-    /// Call this before anything is evaluated. A node is then unknown if code that had to be skipped
-    /// might have changed it, or if it reads from a variant that is not chosen.
+    /// Call this before anything is evaluated. A node is then unknown if code that had to be
+    /// skipped might have changed it, or if it reads from a variant that is not chosen.
     pub fn track_skipped_code(&mut self) {
         self.eval.graph.finality.tracks_skipped_code = true;
     }
@@ -73,6 +73,7 @@ impl Session {
         self.eval.changes.follow(node);
     }
 
+    /// The nodes from [`Self::follow`] that have been worked on since the last call.
     pub fn take_progressed(&mut self) -> Vec<Node> {
         self.eval.changes.take_progressed()
     }
@@ -90,6 +91,7 @@ impl Session {
         tasks.map(|(at, wait)| (at, questions(wait))).collect()
     }
 
+    /// The span and the wait of each waiting comprehension of a node that declares `label` by name.
     fn declaring_tasks(&self, node: Node, label: Label) -> Vec<(Span, Wait)> {
         let graph = &self.eval.graph;
         let node = self.current(node);
@@ -150,7 +152,8 @@ impl Session {
         self.eval.break_cycles(nodes, &cycles)
     }
 
-    /// The parked nodes at or below some others.
+    /// A wait for each parked node at or below `nodes`. Definitions and fields that only a template
+    /// declares are skipped.
     fn waits_in(&self, mut nodes: Vec<Node>) -> Vec<Wait> {
         let graph = &self.eval.graph;
         let mut waits = Vec::new();
@@ -196,7 +199,8 @@ impl Session {
             .collect()
     }
 
-    /// The incomplete code in a node, and that around it which might have added to it.
+    /// The incomplete code in a node, and the incomplete code around the node that might have added
+    /// to it.
     pub fn failures_at(&self, node: Node) -> Vec<FailureId> {
         let effects = &self.eval.effects;
         let all = effects.of(self.current(node)).iter();
@@ -210,6 +214,7 @@ impl Session {
         self.eval.missing.completable.contains(&id.0)
     }
 
+    /// The details of a failure, with its error as a diagnostic.
     pub fn failure(&self, id: FailureId) -> Option<Failure> {
         let cause = self.eval.effects.causes.get(id.0)?;
         let data = self.eval.graph.bottom_data(cause.error)?;
@@ -233,6 +238,8 @@ impl Session {
         })
     }
 
+    /// How a message refers to a node: by its path or, inside a `let` or an operand, by its label.
+    /// `None` if it has no label.
     fn name_of(&self, node: Node) -> Option<String> {
         let label = Some(self.label(node)).filter(|label| *label != Label::NONE)?;
         Some(match (self.is_binding(node), label.is_index()) {

@@ -9,8 +9,8 @@ use crate::graph::Flags;
 #[doc(hidden)]
 impl Session {
     /// Call this before anything is evaluated, with the label and the name of each tag that is not
-    /// set. What such a tag, an absent required field or an invalid variant might have decided is then
-    /// unknown, and has one of the [`Self::failures`].
+    /// set. What such a tag, an absent required field or an invalid variant might have decided is
+    /// then unknown, and has one of the [`Self::failures`].
     pub fn track_missing_inputs(&mut self, unset_tags: Vec<(Span, String)>) {
         self.eval.missing.is_active = true;
         self.eval.missing.unset_tags = unset_tags;

@@ -57,6 +57,8 @@ impl Session {
         self.unfinished_of(self.eval.graph.deref(owner), true)
     }
 
+    /// The errors at and below a node or, if there are none, the questions that it waits for.
+    /// `None` if all of it is settled. With `configured`, only the body of a hosted node counts.
     fn unfinished_of(&self, node: Node, configured: bool) -> Option<Outcome> {
         let mut errors = Vec::new();
         let mut unsettled: SmallVec<[Node; 4]> = SmallVec::new();
@@ -74,6 +76,7 @@ impl Session {
                 // Errors below a disallowed field are not reported.
                 continue;
             }
+
             stack.extend(
                 data.arcs
                     .iter()
@@ -92,12 +95,14 @@ impl Session {
                     .copied(),
             );
         }
+
         if !errors.is_empty() {
             return Some(Outcome::Bottom(errors));
         }
         (!unsettled.is_empty()).then(|| Outcome::Waiting(self.awaited_by(&unsettled)))
     }
 
+    /// The result of a node. With `configured`, only the body of a hosted node counts.
     fn outcome_of(&self, node: Node, configured: bool) -> Outcome {
         if let Some(unfinished) = self.unfinished_of(node, configured) {
             return unfinished;
@@ -112,7 +117,8 @@ impl Session {
         }
     }
 
-    /// A value as a tree; `None` for what only a template declares.
+    /// The value of a settled node that is `depth` levels below the top. Returns `None` if it is
+    /// nested too deeply and, with `configured`, for a field that only a template declares.
     fn body(&self, node: Node, configured: bool, depth: u32) -> Option<Value> {
         let node = self.eval.graph.deref(node);
         let data = self.eval.graph.node(node);
@@ -122,6 +128,7 @@ impl Session {
         if depth > 1_000 {
             return None;
         }
+
         Some(match self.shape(node) {
             Shape::Struct { open_ended: true } => Value::Partial {
                 kinds: data.kinds,
@@ -193,6 +200,8 @@ impl Session {
         let Some(state) = self.eval.graph.state(node) else {
             return out;
         };
+
+        // The code that has read an unknown.
         for (at, trace) in &state.open {
             out.push(OpenComprehension {
                 at: *at,
@@ -200,6 +209,8 @@ impl Session {
                 labels: None,
             });
         }
+
+        // The code that still waits.
         for task in &state.tasks {
             match task {
                 Task::Comprehension { id, .. } => {

@@ -6,8 +6,8 @@ use crate::hosting::{Answer, Marks, Question, WatchedRead};
 use crate::{Node, QuestionId};
 
 impl Session {
-    /// The node that others read in place of a field of a hosted node; the node itself for all
-    /// others.
+    /// The node that other code reads in place of a field of a hosted node. Any other node is
+    /// returned as it is.
     pub fn answered_node(&self, node: Node) -> Node {
         let node = self.eval.graph.deref(node);
         self.eval
@@ -95,6 +95,8 @@ impl Session {
         self.awaited_by(&[node])
     }
 
+    /// The open questions that some nodes wait for, directly or transitively, sorted and without
+    /// repetitions.
     pub(super) fn awaited_by(&self, nodes: &[Node]) -> Vec<QuestionId> {
         let graph = &self.eval.graph;
         let questions = &self.eval.questions;

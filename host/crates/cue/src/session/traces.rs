@@ -39,8 +39,8 @@ impl Session {
         )
     }
 
-    /// Whether a field is declared only under sensitive conditions, apart from the patterns that apply
-    /// to it.
+    /// Whether a field is declared only under sensitive conditions, apart from the patterns that
+    /// apply to it.
     #[doc(hidden)]
     pub fn has_secret_guard(&self, field: Node) -> bool {
         let graph = &self.eval.graph;

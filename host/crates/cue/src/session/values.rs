@@ -31,6 +31,7 @@ impl Session {
         self.tree_inner(node, 0)
     }
 
+    /// [`Self::tree`] for a node that is `depth` levels below the top.
     fn tree_inner(&self, node: Node, depth: u32) -> Result<Value, Box<Diagnostic>> {
         let node = self.eval.graph.deref(node);
         if depth > 1_000 {
@@ -39,6 +40,7 @@ impl Session {
                     .with_path(self.path(node)),
             ));
         }
+
         stacker::maybe_grow(64 * 1024, 1024 * 1024, || match self.shape(node) {
             Shape::Bottom => Err(Box::new(
                 self.eval

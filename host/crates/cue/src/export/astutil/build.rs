@@ -33,7 +33,8 @@ pub(crate) fn literal(kind: LiteralKind, text: &str) -> Literal {
     }
 }
 
-/// A label, in quotation marks where it needs them.
+/// A label. If `quoted` is set, the text gets quotation marks where it needs them. Otherwise it is
+/// used as it is.
 pub(crate) fn label(written: &str, quoted: bool) -> Label {
     let text = if quoted {
         quote_label(written)
@@ -84,7 +85,7 @@ pub(crate) fn field(label: Label, constraint: Option<Constraint>, value: Express
     }
 }
 
-/// A label by which a field can be referred to.
+/// `name=label`
 pub(crate) fn aliased(name: &str, label: Label) -> Label {
     let span = nowhere();
     let name = identifier(name);
@@ -110,6 +111,7 @@ pub(crate) fn postfix_alias(name: &str) -> PostfixAlias {
     }
 }
 
+/// `let name = value`
 pub(crate) fn binding(name: &str, value: Expression, space: Space) -> Declaration {
     let span = nowhere();
     let name = identifier(name);
@@ -133,7 +135,7 @@ pub(crate) fn append(declarations: &mut Vec<Declaration>, more: Vec<Declaration>
     declarations.splice(end..end, more);
 }
 
-/// A declaration with a comment on the line above.
+/// Puts a comment on the line above a `let`. Other declarations are returned unchanged.
 pub(crate) fn noted(text: &str, mut declaration: Declaration) -> Declaration {
     if let Declaration::Let(node) = &mut declaration {
         let comments = vec![Comment {
@@ -151,7 +153,7 @@ pub(crate) fn noted(text: &str, mut declaration: Declaration) -> Declaration {
     declaration
 }
 
-/// A member of a value; the label is in quotation marks where it needs them.
+/// `operand.label`. The label must already have quotation marks if it needs them.
 pub(crate) fn selector(operand: Expression, label: &str) -> Expression {
     let name = if label.starts_with('"') {
         SelectorName::String(literal(LiteralKind::String, label))

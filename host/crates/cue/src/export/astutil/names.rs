@@ -44,7 +44,7 @@ struct NameScope {
     path: Option<Arc<str>>,
 }
 
-/// The meanings of all names.
+/// What each identifier in the files of a package refers to.
 #[derive(Default)]
 pub(crate) struct ResolvedNames {
     meanings: HashMap<Span, Resolution>,
@@ -60,7 +60,7 @@ pub(crate) struct ResolvedNames {
     /// The labels of aliased fields, by the span of the alias, if every reference could use the
     /// label instead.
     labels: HashMap<Span, String>,
-    /// Names that are declared in scopes without a path.
+    /// The names that are declared in scopes without a path.
     pathless_names: HashSet<String>,
     /// The paths of structs with patterns, which add to the values of fields.
     patterned: HashSet<Arc<str>>,
@@ -69,10 +69,12 @@ pub(crate) struct ResolvedNames {
 }
 
 impl ResolvedNames {
-    /// Looks at all files of a package.
+    /// Resolves all identifiers in the files of a package.
     pub fn of(files: &[File]) -> Self {
         let mut names = Self::default();
         let mut package = HashMap::new();
+
+        // The top-level fields of a package are visible in all its files.
         for file in files.iter().filter(|file| file.package().is_some()) {
             for declaration in file.body() {
                 if let Declaration::Field(field) = declaration {
@@ -80,6 +82,7 @@ impl ResolvedNames {
                 }
             }
         }
+
         for file in files {
             let mut scope = package.clone();
             scope.retain(|_, meaning| *meaning == Resolution::Field);
@@ -115,7 +118,8 @@ impl ResolvedNames {
         self.paths.get(&place)
     }
 
-    /// The path that remains after following fields that are plain references.
+    /// Follows the fields on a path that are only references to another field, and returns the path
+    /// of the value that they share.
     pub fn shared(&self, path: &Arc<str>) -> Arc<str> {
         let mut path = Arc::clone(path);
         for _ in 0..MOST_FOLLOWED_REFERENCES {
@@ -165,23 +169,28 @@ impl ResolvedNames {
             .collect()
     }
 
-    /// Looks at something that is part of a value, with a path or without one.
+    /// Runs `look` with `path` as the path of the current value, and then restores the previous
+    /// path.
     fn with_path(&mut self, path: Option<Arc<str>>, look: impl FnOnce(&mut Self)) {
         let around = std::mem::replace(&mut self.path, path);
         look(self);
         self.path = around;
     }
 
+    /// Opens a scope without a path.
     fn push(&mut self, names: HashMap<String, Resolution>) {
         self.pathless_names.extend(names.keys().cloned());
         self.scopes.push(NameScope { names, path: None });
     }
 
+    /// Resolves the declarations of one struct, in a new scope that starts with the names in
+    /// `scope`.
     fn declarations(
         &mut self,
         declarations: &[&Declaration],
         mut scope: HashMap<String, Resolution>,
     ) {
+        // Declare all names first, since a reference may come before its target.
         for declaration in declarations {
             match declaration {
                 Declaration::Field(field) => {
@@ -205,6 +214,7 @@ impl ResolvedNames {
                 _ => {}
             }
         }
+
         if self.path.is_none() {
             self.pathless_names.extend(scope.keys().cloned());
         }
@@ -212,6 +222,7 @@ impl ResolvedNames {
             names: scope,
             path: self.path.clone(),
         });
+
         for declaration in declarations {
             // An embedding has the path of its struct.
             let path = match declaration {
@@ -237,7 +248,9 @@ impl ResolvedNames {
         }
     }
 
+    /// Resolves the label and the value of a field, and records the field's path if it has one.
     fn field(&mut self, field: &Field) {
+        // The aliases in a label are visible only in the field's value.
         let mut scope = HashMap::new();
         let label = match &field.label {
             Label::Alias(alias) => {
@@ -276,6 +289,7 @@ impl ResolvedNames {
             let names = alias.label.iter().chain(is_pattern.then_some(&alias.field));
             scope.extend(names.map(|name| (name.name.clone(), Resolution::Field)));
         }
+
         self.push(scope);
         let path = self
             .path
@@ -284,6 +298,7 @@ impl ResolvedNames {
             .map(|(path, label)| below(&path, &label));
         self.with_path(path.clone(), |names| names.expression(&field.value));
         self.scopes.pop();
+
         if let Some(path) = path {
             let referred = self.referred(&field.value);
             self.references
@@ -298,6 +313,7 @@ impl ResolvedNames {
         self.used.insert(name.to_owned());
     }
 
+    /// Resolves a comprehension. Each clause opens a scope, which the `else` does not see.
     fn comprehension(&mut self, comprehension: &Comprehension) {
         let depth = self.scopes.len();
         for clause in &comprehension.clauses {
@@ -332,6 +348,8 @@ impl ResolvedNames {
         }
     }
 
+    /// Resolves an expression. The current path carries on only into structs, aliases, parentheses
+    /// and `&`, whose fields are those of the value itself.
     fn expression(&mut self, expression: &Expression) {
         let is_value_itself = match expression {
             Expression::Struct(_) | Expression::Alias(_) | Expression::Parenthesised(_) => true,
@@ -346,6 +364,7 @@ impl ResolvedNames {
         self.with_path(path, |names| names.parts(expression));
     }
 
+    /// Resolves the identifiers and subexpressions of an expression.
     fn parts(&mut self, expression: &Expression) {
         match expression {
             Expression::Identifier(name) => self.identifier(name),
@@ -410,8 +429,9 @@ impl ResolvedNames {
         }
     }
 
-    /// The label of a field of a scope that is referred to by another name; not where something
-    /// nearer has the same label.
+    /// The label of the field that has the postfix alias at `alias`, and is declared in the scope
+    /// with the index `scope`. If a nearer scope has the same label, returns `None` and notes that
+    /// the alias has to stay.
     fn label_from_here(&mut self, alias: Span, scope: usize) -> Option<String> {
         let label = self.labels.get(&alias)?;
         let nearest = self
@@ -425,12 +445,14 @@ impl ResolvedNames {
         None
     }
 
+    /// Looks an identifier up from the innermost scope outwards, and records what it refers to.
     fn identifier(&mut self, identifier: &Identifier) {
         let scopes = self.scopes.iter().enumerate().rev();
         let found = scopes
             .filter_map(|(at, scope)| Some((at, scope.names.get(&identifier.name)?)))
             .find(|(_, meaning)| **meaning != Resolution::Quoted);
         let found = found.map(|(at, meaning)| (at, meaning.clone()));
+
         let label = match &found {
             Some((_, Resolution::Field)) => Some(identifier.name.clone()),
             Some((at, Resolution::PostfixAlias(place))) => self.label_from_here(*place, *at),
@@ -442,6 +464,8 @@ impl ResolvedNames {
         if let (Some(label), Some(path)) = (label, path) {
             self.paths.insert(identifier.span, below(path, &label));
         }
+
+        // A name that no scope declares counts as a field, unless it is predeclared.
         let declared = found.map(|(_, meaning)| meaning);
         if declared.is_none() && !self.undeclared.contains(&identifier.name) {
             self.undeclared.push(identifier.name.clone());
@@ -469,6 +493,7 @@ pub(crate) fn undeclared(file: File) -> Vec<String> {
     ResolvedNames::of(&[file]).undeclared
 }
 
+/// Adds the names that a label declares to a scope.
 fn declare_label(label: &Label, scope: &mut HashMap<String, Resolution>) {
     match label {
         Label::Identifier(name) => {

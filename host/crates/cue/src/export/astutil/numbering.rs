@@ -1,4 +1,5 @@
-//! Lets of the same name in different structs get numbers: each name is that of one value.
+//! Appends numbers to `let`s that have the same name in different structs, so that each name stands
+//! for one value.
 
 use std::collections::{HashMap, HashSet};
 
@@ -30,6 +31,7 @@ struct Numbering {
 }
 
 impl Numbering {
+    /// Renames an identifier that declares or refers to the `let` at `place`.
     fn name(&mut self, place: Span, identifier: &mut Identifier) {
         if let Some(name) = self.given.get(&place) {
             identifier.name.clone_from(name);

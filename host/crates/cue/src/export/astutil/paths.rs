@@ -23,8 +23,8 @@ pub(crate) fn first_name(expression: &Expression) -> Option<&Identifier> {
     }
 }
 
-/// The steps from the name that a reference starts with; `None` where they are not written as
-/// labels.
+/// The path that a reference selects after its first name, such as `b` and `c` of `a.b.c`. `None`
+/// if a step is computed.
 pub(super) fn members(expression: &Expression) -> Option<String> {
     let quoted = |text: &str| literal::plain_string(text).map(|text| literal::quote_label(&text));
     let mut expression = expression;
@@ -82,7 +82,7 @@ pub(super) fn below(path: &str, label: &str) -> Arc<str> {
     format!("{path}{STEP}{label}").into()
 }
 
-/// A label that is not computed.
+/// The text of a label as it appears in a path. `None` for a computed label or a pattern.
 pub(crate) fn written_label(label: &Label) -> Option<String> {
     match label.without_alias() {
         Label::Identifier(name) => Some(name.name.clone()),

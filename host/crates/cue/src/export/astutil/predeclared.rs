@@ -1,6 +1,6 @@
 //! The predeclared identifiers.
 
-/// Whether the language itself gives a name its meaning, where nothing else does.
+/// Whether a name, with or without a leading `__`, is one of CUE's predeclared identifiers.
 pub(super) fn is_predeclared(name: &str) -> bool {
     const NAMES: &[&str] = &[
         "_",

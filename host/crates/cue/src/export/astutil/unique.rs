@@ -3,7 +3,7 @@
 //! The numbers match those of `cue`, so that both print the same text. The first four are
 //! sequential; later ones are drawn from a growing range by PCG-DXSM with a fixed seed.
 
-/// Where numbers are drawn from.
+/// The random number generator for the suffixes of names.
 pub(crate) struct SuffixGenerator {
     state: u128,
 }
@@ -19,7 +19,7 @@ impl Default for SuffixGenerator {
 /// How many numbers come in order.
 const IN_ORDER: u32 = 4;
 
-/// How many digits a number may have; long before that, one is free.
+/// The most hexadecimal digits in a suffix. A free name is found long before this.
 const MAXIMUM_DIGITS: u32 = 14;
 
 impl SuffixGenerator {
@@ -73,6 +73,7 @@ impl SuffixGenerator {
         }
     }
 
+    /// The next output of PCG-DXSM.
     fn next(&mut self) -> u64 {
         const MULTIPLIER: u128 = (2_549_297_995_355_413_924 << 64) | 4_865_540_595_714_422_341;
         const INCREMENT: u128 = (6_364_136_223_846_793_005 << 64) | 1_442_695_040_888_963_407;

@@ -6,7 +6,7 @@ use crate::syntax::ast::*;
 pub(crate) trait Visitor {
     /// A struct or file begins.
     fn enter(&mut self, _: &[Declaration]) {}
-    /// It ends.
+    /// The struct or file that was entered last ends.
     fn leave(&mut self) {}
     /// The name of a `let` of a struct.
     fn binding(&mut self, _: &mut Identifier) {}

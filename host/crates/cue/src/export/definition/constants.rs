@@ -13,7 +13,7 @@ use crate::session::{Limits, Session, Turn, Want};
 use crate::syntax::ast::*;
 use crate::syntax::{Format, Options, format_expression, parse_file, read_expression};
 
-/// Nothing can be imported.
+/// A loader that refuses every import.
 struct NoImports;
 
 impl Loader for NoImports {
@@ -77,6 +77,7 @@ fn evaluate_constant(text: &str) -> Option<FoldedConstant> {
     if program.diagnostics.iter().any(Diagnostic::is_error) {
         return None;
     }
+
     let mut session = Session::new(
         Arc::new(program),
         Limits {
@@ -91,6 +92,7 @@ fn evaluate_constant(text: &str) -> Option<FoldedConstant> {
     if !matches!(session.run().ok()?, Turn::Done) {
         return None;
     }
+
     let tree = tree_of(&mut session, root, &sources).ok()?;
     let value = &tree.field("value")?.value;
     if let Content::Bottom(problem) = &value.content {

@@ -22,7 +22,7 @@ pub(super) struct Excerpt {
     pub open_fields: Vec<OpenField>,
     /// External fields, in order of first reference.
     pub external: Vec<ExternalField>,
-    /// Whether references are only counted so far.
+    /// Whether this is the first pass, which only counts the uses of external fields.
     pub is_counting: bool,
     /// The number of enclosing operators and calls. Nothing is inlined into their operands.
     pub operators: usize,
@@ -37,21 +37,22 @@ pub(super) struct OpenField {
     pub path: Arc<str>,
     /// The name by which it can be referred to inside of itself.
     pub name: Option<&'static str>,
-    /// Labels that something further inside has, too.
+    /// The labels that a scope further inside declares too, so that they cannot start a reference.
     pub hidden: HashSet<String>,
 }
 
-/// A field outside that is referred to.
+/// A field outside the excerpt that the excerpt refers to.
 pub(super) struct ExternalField {
     pub path: Arc<str>,
     pub uses: usize,
     /// The name of the `let` that holds it.
     pub name: Option<String>,
+    /// Whether its `let` has been written.
     pub is_written: bool,
 }
 
 impl Excerpt {
-    /// The value of a field.
+    /// The evaluated value of the field at a path.
     pub(super) fn value(&self, path: &str) -> Option<&Tree> {
         path.split(STEP)
             .skip(1)
@@ -67,7 +68,8 @@ impl Excerpt {
             })
     }
 
-    /// The declared values of a field, if they account for all its conjuncts.
+    /// The expressions with which the files declare the field at a path. `None` if there are none,
+    /// or if the field also has conjuncts from elsewhere.
     pub(super) fn declared(&self, path: &str) -> Option<Vec<Expression>> {
         let mut values: Vec<&Expression> = Vec::new();
         let mut around: Vec<&Declaration> = self
@@ -90,6 +92,7 @@ impl Excerpt {
                 .collect();
             around = values.iter().flat_map(|value| members(value)).collect();
         }
+
         let is_declared = |place: &Span| {
             let mut places = values.iter().map(|value| value.span());
             places.any(|value| {
@@ -100,8 +103,8 @@ impl Excerpt {
             .then(|| values.into_iter().cloned().collect())
     }
 
-    /// The outermost external field that contains a path, and the number of uses of it and its
-    /// parts.
+    /// Finds the outermost external field that contains `path`. Returns its index in `external`,
+    /// and the number of its uses plus the number of external fields inside it.
     pub(super) fn outermost(&self, path: &str) -> Option<(usize, usize)> {
         let around = self
             .external
@@ -118,7 +121,7 @@ impl Excerpt {
     }
 }
 
-/// Whether a path leads into something.
+/// Whether `path` is strictly inside the field at `outer`.
 pub(super) fn is_below(path: &str, outer: &str) -> bool {
     path.strip_prefix(outer)
         .is_some_and(|rest| rest.starts_with(STEP))

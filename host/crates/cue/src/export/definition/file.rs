@@ -9,8 +9,8 @@ use crate::export::tree::{Content, Openness, Tree};
 use crate::syntax::ast::*;
 use crate::syntax::{Format, any_version, format_made};
 
-/// The files of a package as one; `tree` is what the package evaluates to. With `bare`, the package
-/// clause is left out.
+/// Formats the files of a package as one equivalent file. `tree` is what the package evaluates to.
+/// With `bare`, the package clause and the files' comments are left out.
 pub fn definition(files: &[File], tree: &Tree, bare: bool) -> String {
     let mut writer = DefinitionWriter {
         names: ResolvedNames::of(files),
@@ -18,6 +18,7 @@ pub fn definition(files: &[File], tree: &Tree, bare: bool) -> String {
     };
     let body = stacker::maybe_grow(256 * 1024, 4 << 20, || writer.files(files, tree));
     let mut file = writer.file(files, tree, body, Vec::new());
+
     if !bare && let Some(package) = package(files) {
         let package = Package {
             space: Space::Unset,
@@ -35,7 +36,7 @@ pub fn definition(files: &[File], tree: &Tree, bare: bool) -> String {
     text(&file)
 }
 
-/// The package clause of files.
+/// The first package clause in some files.
 fn package(files: &[File]) -> Option<&Package> {
     files
         .iter()
@@ -46,7 +47,7 @@ fn package(files: &[File]) -> Option<&Package> {
         })
 }
 
-/// A file that was made as text.
+/// Formats a generated file.
 pub(super) fn text(file: &File) -> String {
     let text = format_made(file, Format { simplify: true });
     let text = text.trim_start_matches('\n');
@@ -105,6 +106,7 @@ fn is_definition(expression: &Expression) -> bool {
     }
 }
 
+/// The value of a declaration, if it is an embedding.
 pub(super) fn embedded(declaration: &Declaration) -> Option<&Expression> {
     match declaration {
         Declaration::Embedding(embedding) => Some(&embedding.value),
@@ -112,7 +114,7 @@ pub(super) fn embedded(declaration: &Declaration) -> Option<&Expression> {
     }
 }
 
-/// An `@experiment` attribute.
+/// A copy of a declaration, if it is an `@experiment` attribute.
 fn experiment(declaration: &Declaration) -> Option<Declaration> {
     match declaration {
         Declaration::Attribute(attribute) if attribute.name() == "experiment" => {
@@ -125,7 +127,7 @@ fn experiment(declaration: &Declaration) -> Option<Declaration> {
     }
 }
 
-/// The struct that each file is.
+/// The body of each file as a struct literal.
 pub(super) fn structs(files: &[File]) -> Vec<Expression> {
     let structure = |file: &File| {
         let declarations = file.body().cloned().collect();
@@ -141,13 +143,15 @@ pub(super) fn structs(files: &[File]) -> Vec<Expression> {
 }
 
 impl DefinitionWriter {
+    /// Merges the bodies of all files into one value.
     fn files(&mut self, files: &[File], tree: &Tree) -> Expression {
         let structs = structs(files);
         let parts: Vec<&Expression> = structs.iter().collect();
         self.merge_expressions(&parts, Some(tree))
     }
 
-    /// A file of imports, a body and trailing declarations.
+    /// Builds the output file from the imports that were used, `body`, and the declarations
+    /// `behind` it. `tree` is the evaluated value of `body`.
     pub(super) fn file(
         mut self,
         files: &[File],
@@ -165,6 +169,9 @@ impl DefinitionWriter {
             );
         }
         declarations.extend(self.imports());
+
+        // A file cannot be closed itself, so a closed value is wrapped in a definition, unless it
+        // already embeds or refers to one.
         let is_closed = tree.openness == Openness::Closed
             && !tree.closes_alone
             && matches!(tree.content, Content::Struct);
@@ -184,6 +191,7 @@ impl DefinitionWriter {
             value => declarations.push(build::embedding(value)),
         }
         build::append(&mut declarations, behind);
+
         let mut file = File {
             span: build::nowhere(),
             declarations,

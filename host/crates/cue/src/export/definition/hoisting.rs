@@ -27,7 +27,7 @@ fn is_definition(path: &str, value: &Tree) -> bool {
     value.openness == Openness::Closed && !value.closes_alone || paths::is_in_definition(path)
 }
 
-/// A value that is no more than a scalar.
+/// The literal for a value that is a scalar without any fields.
 fn scalar(value: &Tree) -> Option<Expression> {
     let Content::Scalar(found) = &value.content else {
         return None;
@@ -39,7 +39,8 @@ fn scalar(value: &Tree) -> Option<Expression> {
 }
 
 impl DefinitionWriter {
-    /// The replacement for an external reference, or `None` for other expressions.
+    /// The replacement for a reference that leaves the field which is being written. Returns `None`
+    /// for any other expression, and if the whole package is written.
     pub(super) fn external(&mut self, expression: &Expression) -> Option<Expression> {
         let current = self.excerpt.as_ref()?.open_fields.last()?;
         let start = self.names.path(paths::first_name(expression)?.span)?;
@@ -56,6 +57,8 @@ impl DefinitionWriter {
         Some(written.unwrap_or_else(|| build::name("_")))
     }
 
+    /// The expression that stands for the field at `path` in the excerpt: a name, the field's
+    /// value, or a reference into a hoisted `let`. `None` if the field cannot be expressed.
     fn reference(&mut self, path: &Arc<str>) -> Option<Expression> {
         let excerpt = self.excerpt.as_mut()?;
         if let Some(name) = excerpt
@@ -66,8 +69,12 @@ impl DefinitionWriter {
         {
             return Some(build::name(name));
         }
+
         let scalar = scalar(excerpt.value(path)?);
         let current = excerpt.open_fields.last()?;
+
+        // A part of the current field is referred to by its relative path, unless the first label
+        // is quoted or shadowed.
         if is_below(path, &current.path) {
             let mut labels = path.get(current.path.len()..)?.split(STEP).skip(1);
             let first = labels
@@ -77,6 +84,8 @@ impl DefinitionWriter {
                 .map(|label| labels.fold(build::name(label), build::selector))
                 .or(scalar);
         }
+
+        // The first pass visits each external field once, to count the references in it too.
         if excerpt.is_counting {
             let Some(other) = excerpt
                 .external
@@ -94,6 +103,9 @@ impl DefinitionWriter {
             other.uses += 1;
             return Some(build::name("_"));
         }
+
+        // Inlining would lose the closedness of a definition, so definitions are hoisted, as are
+        // errors.
         let (outermost, uses) = excerpt.outermost(path)?;
         let value = excerpt.value(path)?;
         let is_apart =
@@ -107,7 +119,8 @@ impl DefinitionWriter {
         }
     }
 
-    /// A reference into a hoisted `let`.
+    /// A reference to `path` through the `let` of the external field with the index `outermost`.
+    /// The `let` gets its name at the first reference.
     fn hoisted(&mut self, outermost: usize, path: &str) -> Option<Expression> {
         let ExternalField {
             path: outer, name, ..
@@ -126,6 +139,7 @@ impl DefinitionWriter {
                 label.to_uppercase()
             })
         });
+
         let excerpt = self.excerpt.as_mut()?;
         let hoisted = build::name(&name);
         excerpt.external.get_mut(outermost)?.name = Some(name);
@@ -142,7 +156,8 @@ impl DefinitionWriter {
         )
     }
 
-    /// The value of a field from its declarations.
+    /// Writes the value of the field at `path` from its declarations, or as a scalar if they do not
+    /// account for all of it. `name` is how the field can refer to itself.
     fn field_value(&mut self, path: &Arc<str>, name: Option<&'static str>) -> Option<Expression> {
         let excerpt = self.excerpt.as_mut()?;
         let value = excerpt.value(path)?.clone();
@@ -160,7 +175,8 @@ impl DefinitionWriter {
         (!matches!(written, Expression::Alias(_))).then_some(written)
     }
 
-    /// Writes a field. Also returns the spans of the `let`s in scope.
+    /// Runs one pass over the field at `path`. Returns the writer, the field's value, and the spans
+    /// of the files' `let`s, which are still in scope.
     fn excerpt(
         files: &[File],
         mut excerpt: Excerpt,
@@ -184,7 +200,7 @@ impl DefinitionWriter {
         Some((writer, body, lets))
     }
 
-    /// The `let`s for hoisted fields.
+    /// Writes the `let`s for hoisted fields, including the fields that these `let`s hoist in turn.
     fn hoisted_lets(&mut self) -> Option<Vec<Declaration>> {
         let mut out = Vec::new();
         while let Some(other) = self
@@ -235,8 +251,10 @@ pub fn definition_at(files: &[File], tree: Tree, expression: &Expression) -> Opt
         has_lost_reference: false,
     };
     let value = excerpt.value(&path)?.clone();
+
     // A first pass counts uses, which decide between inlining and hoisting.
     let (counted, ..) = DefinitionWriter::excerpt(files, excerpt, &path, &value)?;
+
     let excerpt = Excerpt {
         is_counting: false,
         ..counted.excerpt?

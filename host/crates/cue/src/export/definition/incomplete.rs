@@ -33,6 +33,7 @@ pub(crate) fn shown<T: AsRef<str>>(texts: &[T], depth: usize) -> String {
             parsed.file.body().cloned().collect(),
         )));
     }
+
     let mut file = File {
         span: build::nowhere(),
         declarations,
@@ -45,6 +46,7 @@ pub(crate) fn shown<T: AsRef<str>>(texts: &[T], depth: usize) -> String {
         depth: depth + 1,
         ..DefinitionWriter::default()
     };
+
     let mut operands: Vec<&Expression> = file.declarations.iter().filter_map(embedded).collect();
     operands.sort_by_key(|operand| writer.rank(operand));
     let written = operands
@@ -61,7 +63,8 @@ pub(crate) fn shown<T: AsRef<str>>(texts: &[T], depth: usize) -> String {
 /// A placeholder for `_|_` during formatting, since the parser would move its comment.
 pub(super) const BOTTOM: &str = "_\u{a4d5}_";
 
-/// Replaces each placeholder by `_|_` and its comment. The rest of the line moves to the next.
+/// Replaces each [`BOTTOM`] by `_|_` and its comment. Whatever follows on the line moves to the
+/// next line.
 pub(crate) fn with_bottoms(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for line in text.split_inclusive('\n') {

@@ -25,11 +25,11 @@ impl LinkId {
 
 /// What is known of a field that has a path.
 enum FieldLink {
-    /// It was written before anything referred to it: whatever comes next finds it.
+    /// The field was written before any reference to it. Later references are linked to it.
     Written(LinkId),
-    /// References to it that were written before it.
+    /// The field has not been written yet, and these references wait for it.
     Waiting(Vec<LinkId>),
-    /// It was written after references to it. Later references are left as they are.
+    /// The field was written after references to it. Later references are left as they are.
     Past,
 }
 
@@ -37,6 +37,7 @@ enum FieldLink {
 #[derive(Default)]
 pub(super) struct Links {
     fields: HashMap<Arc<str>, FieldLink>,
+    /// The field that each reference is meant to find.
     target_fields: HashMap<LinkId, LinkId>,
     last: u32,
 }
@@ -46,6 +47,7 @@ fn span_of_link(id: LinkId) -> Span {
     Span::new(FileId(u32::MAX - id.0), 0, 0)
 }
 
+/// The id that a span from [`span_of_link`] encodes.
 fn link_of_span(span: Span) -> LinkId {
     LinkId(u32::MAX - span.file.0)
 }
@@ -73,7 +75,7 @@ impl Links {
         span_of_link(reference)
     }
 
-    /// The field at a path was written; its span.
+    /// Records that the field at a path is written. Returns the span to give to the field.
     pub fn write(&mut self, path: Arc<str>) -> Span {
         let field = self.next();
         match self.fields.remove(&path) {
@@ -92,7 +94,8 @@ impl Links {
         span_of_link(field)
     }
 
-    /// Gives names to the references that need one. `used` are the names that there are.
+    /// Renames each reference in `file` that would not find the field it is meant to, and adds the
+    /// alias or `let` for the new name. `used` holds the names that are taken.
     pub fn rename(self, file: &mut File, used: &mut HashSet<String>) {
         if self.target_fields.is_empty() {
             return;
@@ -125,6 +128,7 @@ impl Links {
     }
 }
 
+/// The visitor with which [`Links::rename`] finds and renames shadowed references.
 struct ReferenceRenamer<'n> {
     target_fields: HashMap<LinkId, LinkId>,
     used: &'n mut HashSet<String>,
@@ -182,6 +186,9 @@ impl Visitor for ReferenceRenamer<'_> {
         if found.next().is_none_or(|nearest| *nearest == field) {
             return;
         }
+
+        // The name finds another field. If the right field is in a scope further out, it gets an
+        // alias. Otherwise the reference goes through a `let` at the end of the file.
         let is_hidden = found.any(|further| *further == field);
         if is_hidden && let Some(alias) = self.aliases.get(&field) {
             identifier.name.clone_from(alias);

@@ -15,18 +15,21 @@ use crate::syntax::literal;
 /// The conjuncts of one field, by class.
 #[derive(Default)]
 struct FieldConjuncts<'e> {
-    /// What has no references in it.
+    /// The expressions without references, which are folded into one constant.
     values: Vec<&'e Expression>,
     /// Embedded values.
     embedded: Vec<Expression>,
     /// Operands of `&`.
     joined: Vec<Expression>,
-    /// The labels of each struct in order.
+    /// The labels of each struct literal, in source order.
     orders: Vec<Vec<String>>,
     fields: HashMap<String, MergedField<'e>>,
     attributes: Vec<Attribute>,
+    /// Whether there is a struct literal whose fields are merged.
     is_struct: bool,
+    /// Whether such a literal has `...`.
     open: bool,
+    /// Whether an operand is a call of `close`.
     closes: bool,
 }
 
@@ -37,7 +40,8 @@ struct MergedField<'e> {
     declarations: Vec<&'e Field>,
 }
 
-/// The text by which a label is told from others: quoted where a name would mean something else.
+/// The name of a label, and whether it is written in quotation marks. `None` for a computed label
+/// or a pattern.
 fn fixed_label(label: &Label) -> Option<(String, bool)> {
     match label {
         Label::Identifier(name) => Some((name.name.clone(), false)),
@@ -76,12 +80,15 @@ impl DefinitionWriter {
         })
     }
 
+    /// The body of [`Self::merge_expressions`], which provides the stack for it.
     fn merge_expressions_inner(
         &mut self,
         expressions: &[&Expression],
         tree: Option<&Tree>,
     ) -> Expression {
         self.depth += 1;
+
+        // The value aliases of all declarations (`X=value`) become a single alias.
         let mut alias = None;
         let mut lets = Vec::new();
         let mut bare = Vec::new();
@@ -97,12 +104,14 @@ impl DefinitionWriter {
             self.open_lets(expression, &mut lets);
             bare.push(expression);
         }
+
         let mut parts = FieldConjuncts::default();
         for expression in bare {
             self.add(&mut parts, expression, tree, false);
         }
         let result = self.assemble(parts, &lets, tree);
         self.depth -= 1;
+
         match alias {
             None => result,
             Some(name) => Expression::Alias(Box::new(Alias {
@@ -115,6 +124,9 @@ impl DefinitionWriter {
         }
     }
 
+    /// Sorts one conjunct into `parts`, taking `&` and struct literals apart. `tree` is the
+    /// evaluated value of the whole field, and `embedded` says whether the conjunct is an
+    /// embedding.
     fn add<'e>(
         &mut self,
         parts: &mut FieldConjuncts<'e>,
@@ -166,6 +178,8 @@ impl DefinitionWriter {
         name.name == "close" && self.names.meaning(name).is_none()
     }
 
+    /// Adds the attributes, fields and embeddings of a struct literal to `parts`. A literal that
+    /// cannot be merged is added as one embedded value.
     fn add_struct<'e>(
         &mut self,
         parts: &mut FieldConjuncts<'e>,
@@ -184,10 +198,12 @@ impl DefinitionWriter {
                 parts.attributes.push(Attribute::clone(attribute));
             }
         }
+
         if stays_whole(node, &self.names) {
             let whole = self.whole_struct(node, tree);
             return parts.embedded.push(whole);
         }
+
         parts.is_struct = true;
         let mut order = Vec::new();
         for declaration in &node.declarations {
@@ -222,6 +238,7 @@ impl DefinitionWriter {
                 _ => {}
             }
         }
+
         // Own fields come in front of those of embedded structs.
         if !order.is_empty() {
             parts.orders.push(order);
@@ -233,6 +250,8 @@ impl DefinitionWriter {
         }
     }
 
+    /// Builds one expression from the conjuncts of a field. `lets` are the spans of the `let`s that
+    /// the conjuncts declare, and `tree` is the field's evaluated value.
     fn assemble(
         &mut self,
         mut parts: FieldConjuncts<'_>,
@@ -243,12 +262,14 @@ impl DefinitionWriter {
             let value = self.fold_constants(&parts.values);
             parts.embedded.push(value);
         }
+
         let mut members: Vec<Declaration> = parts
             .attributes
             .drain(..)
             .map(|attribute| Declaration::Attribute(Box::new(attribute)))
             .collect();
         let attributed = !members.is_empty();
+
         let mut fields = Vec::new();
         let evaluated: HashMap<&str, &tree::Field> = tree.map_or_else(HashMap::new, |tree| {
             tree.fields
@@ -262,6 +283,8 @@ impl DefinitionWriter {
                 fields.push(self.field(merged, evaluated.get(key.trim_matches('"')).copied()));
             }
         }
+
+        // Only now is it known which `let`s are referred to.
         let bindings = self.close_lets(lets);
         let close = (parts.closes || tree.is_some_and(|tree| tree.closes_alone)) && !parts.open;
         let wrap = |declarations: Vec<Declaration>| {
@@ -272,6 +295,8 @@ impl DefinitionWriter {
                 inner
             }
         };
+
+        // Without fields, a single value may need no braces of its own.
         if fields.is_empty() && !parts.open {
             match parts.embedded.len() + parts.joined.len() {
                 0 if !attributed && bindings.is_empty() => {
@@ -304,6 +329,7 @@ impl DefinitionWriter {
                 _ => {}
             }
         }
+
         members.extend(parts.embedded.drain(..).map(build::embedding));
         members.extend(
             fields
@@ -314,6 +340,7 @@ impl DefinitionWriter {
             members.push(Declaration::Ellipsis(Box::new(build::ellipsis(None))));
         }
         let members: Vec<Declaration> = bindings.into_iter().chain(members).collect();
+
         if parts.joined.is_empty() {
             return wrap(members);
         }
@@ -323,6 +350,7 @@ impl DefinitionWriter {
         build::chain(BinaryOperator::Unification, parts.joined)
     }
 
+    /// Writes one field from all its declarations. `found` is the evaluated field, if it is known.
     fn field(&mut self, merged: &MergedField<'_>, found: Option<&tree::Field>) -> Field {
         let arc = found.map(|field| &field.value);
         // A field that another conjunct makes regular is regular here too.
@@ -331,6 +359,7 @@ impl DefinitionWriter {
         } else {
             merged.constraint
         };
+
         let values: Vec<&Expression> = merged
             .declarations
             .iter()
@@ -344,6 +373,7 @@ impl DefinitionWriter {
         if is_definition && let Some(excerpt) = &mut self.excerpt {
             excerpt.definitions -= 1;
         }
+
         let label = build::label(&merged.key, false);
         let mut field = build::field(label, constraint, value);
         if found.is_some()
@@ -380,7 +410,8 @@ impl DefinitionWriter {
         }
     }
 
-    /// What an identifier is written as.
+    /// An identifier as it appears in the output, where `let`s and aliases may have new names. Also
+    /// records the use of the field, `let` or import that it refers to.
     pub(super) fn renamed(&mut self, identifier: &Identifier) -> Expression {
         let Some(meaning) = self.names.meaning(identifier).cloned() else {
             return build::name(&identifier.name);
@@ -441,8 +472,8 @@ fn distinct_attributes(declarations: &[&Field]) -> Vec<Attribute> {
     distinct
 }
 
-/// The documentation of all declarations, each once; that of a chain of labels belongs to its last
-/// field.
+/// The distinct doc comments of all declarations of a field. A comment above `a: b: 1` belongs to
+/// `b`, so it is skipped for `a`.
 fn documentation(declarations: &[&Field]) -> Comments {
     let mut out = Comments::default();
     for field in declarations {

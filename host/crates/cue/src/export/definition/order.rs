@@ -2,19 +2,23 @@
 
 use std::collections::{HashMap, HashSet};
 
-/// Sorts the labels of several structs. Of labels that may come next, that of the earliest struct
-/// does; where all wait for each other, the first one goes ahead.
+/// Merges the label lists of several structs into one order. If several labels may come next, the
+/// one of the earliest struct is taken. If all wait for each other, the first goes ahead.
 pub(super) fn sorted(structs: &[Vec<String>]) -> Vec<String> {
+    // For each label, count the structs in which it still has a predecessor.
     let mut waiting: HashMap<&str, usize> = HashMap::new();
     for labels in structs {
         for label in labels.iter().skip(1) {
             *waiting.entry(label).or_default() += 1;
         }
     }
+
+    // The labels that each struct has left.
     let mut fronts: Vec<&[String]> = structs.iter().map(Vec::as_slice).collect();
     let mut out = Vec::new();
     let mut sorted = HashSet::new();
-    // Those in front of it are used up.
+
+    // The structs before this index have no labels left.
     let mut begin = 0;
     while let Some(at) = next_struct(&fronts, &mut begin, &mut waiting) {
         let Some((first, rest)) = fronts.get(at).and_then(|front| front.split_first()) else {
@@ -36,7 +40,8 @@ pub(super) fn sorted(structs: &[Vec<String>]) -> Vec<String> {
     out
 }
 
-/// The struct whose first label comes next.
+/// The index of the struct whose first remaining label comes next, or `None` if all are used up.
+/// Advances `begin` past empty structs. If every label is waiting, releases the first.
 fn next_struct(
     fronts: &[&[String]],
     begin: &mut usize,

@@ -7,7 +7,8 @@ use crate::syntax::ast::*;
 use crate::syntax::literal::{self, Form};
 
 impl DefinitionWriter {
-    /// An expression with its names written anew.
+    /// Copies an expression for the output, with its names resolved and its literals normalised.
+    /// Struct literals inside it are merged.
     pub(super) fn copy_expression(&mut self, expression: &Expression) -> Expression {
         stacker::maybe_grow(128 * 1024, 4 << 20, || {
             if let Some(written) = self.external(expression) {
@@ -25,6 +26,8 @@ impl DefinitionWriter {
         })
     }
 
+    /// Copies an expression by its kind, once [`Self::copy_expression`] has ruled out that it is an
+    /// external reference.
     fn copy_expression_inner(&mut self, expression: &Expression) -> Expression {
         match expression {
             Expression::Parenthesised(node) => self.copy_expression(&node.inner),
@@ -112,8 +115,7 @@ impl DefinitionWriter {
         }
     }
 
-    /// A name; that of a range of integers which has no name in the output is written as its
-    /// bounds.
+    /// Copies an identifier. The predeclared `rune` is written as its bounds.
     fn identifier(&mut self, name: &Identifier) -> Expression {
         if self.names.meaning(name).is_none() && name.name == "rune" {
             return self.fold_constants(&[&Expression::Identifier(Box::new(name.clone()))]);
@@ -121,6 +123,7 @@ impl DefinitionWriter {
         self.renamed(name)
     }
 
+    /// Copies a literal, with strings and numbers in their canonical spelling.
     fn literal(&self, node: &Literal) -> Expression {
         let text = match node.kind {
             LiteralKind::String => match literal::string(&node.text) {
@@ -175,6 +178,8 @@ impl DefinitionWriter {
         build::unary(node.operator, operand)
     }
 
+    /// Copies a chain of binary operators. The operands of `&` are sorted by [`Self::rank`], and
+    /// `_` is dropped from them.
     fn binary(&mut self, node: &Binary) -> Expression {
         let operands = node.operands();
         match node.operator {
@@ -218,6 +223,8 @@ impl DefinitionWriter {
         }
     }
 
+    /// Copies an interpolation with canonical quoting. It becomes a multi-line literal if its text
+    /// has a line break.
     pub(super) fn interpolation(&mut self, node: &Interpolation) -> Interpolation {
         let (texts, bytes): (Vec<Vec<u8>>, bool) = match literal::interpolation(node) {
             Ok(literal::Pieces::Strings(texts)) => {
@@ -227,6 +234,7 @@ impl DefinitionWriter {
             // What cannot be decoded stays as it is; there is a diagnostic for it.
             Err(_) => return node.clone(),
         };
+
         let several = texts.iter().any(|text| text.contains(&b'\n'));
         let indent = "\t".repeat(self.depth);
         let marks = match (bytes, several) {
@@ -236,6 +244,9 @@ impl DefinitionWriter {
             (true, true) => "'''",
         };
         let form = if bytes { Form::BYTES } else { Form::STRING };
+
+        // Each piece includes the delimiters around it: quotation marks at the ends, and `\(` and
+        // `)` next to an expression.
         let last = texts.len().saturating_sub(1);
         let mut pieces = Vec::new();
         for (at, text) in texts.iter().enumerate() {
@@ -261,6 +272,7 @@ impl DefinitionWriter {
             }
             pieces.push(build::literal(LiteralKind::String, &out));
         }
+
         let expressions = node
             .expressions
             .iter()
@@ -274,8 +286,8 @@ impl DefinitionWriter {
         }
     }
 
-    /// The source of a clause. Its references are not renamed, as in `cue`, which resolves them one
-    /// level too deep.
+    /// Copies the source of a clause without linking its references to fields, so that they are
+    /// never renamed. This matches `cue`, which resolves them one level too deep.
     pub(super) fn copy_without_links(&mut self, expression: &Expression) -> Expression {
         let around = std::mem::replace(&mut self.skips_links, true);
         let written = self.copy_expression(expression);
@@ -295,7 +307,7 @@ fn is_operator(expression: &Expression) -> bool {
     }
 }
 
-/// The operands of `&`, those of operands in parentheses among them.
+/// The operands of `&`, with parentheses removed and nested `&`s expanded.
 fn flattened<'e>(operands: &[&'e Expression]) -> Vec<&'e Expression> {
     let mut out = Vec::new();
     for operand in operands {

@@ -16,6 +16,7 @@ impl DefinitionWriter {
         }
     }
 
+    /// Copies a comprehension. Its body and its `else` always get braces.
     pub(super) fn comprehension(&mut self, node: &Comprehension) -> Comprehension {
         let mut clauses = Vec::new();
         for clause in &node.clauses {
@@ -63,6 +64,7 @@ impl DefinitionWriter {
                 }
             });
         }
+
         let value = match self.copy_expression(&node.value) {
             value @ Expression::Struct(_) => value,
             value => build::structure(vec![build::embedding(value)]),
@@ -81,6 +83,7 @@ impl DefinitionWriter {
                 comments: Comments::default(),
             })
         });
+
         let comments = self.documentation(&node.comments);
         Comprehension {
             span: build::nowhere(),
@@ -91,7 +94,8 @@ impl DefinitionWriter {
         }
     }
 
-    /// A struct whose declarations stay in their order.
+    /// Copies a struct literal that cannot be merged, with its declarations in source order. `tree`
+    /// is its evaluated value, if known.
     pub(super) fn whole_struct(&mut self, node: &Struct, tree: Option<&Tree>) -> Expression {
         self.depth += 1;
         let mut members = Vec::new();
@@ -106,7 +110,8 @@ impl DefinitionWriter {
                 }
                 Declaration::Comprehension(comprehension) => {
                     let mut comprehension = self.comprehension(comprehension);
-                    // Behind a comma it stays on the line.
+                    // A comprehension that followed another declaration on the same line stays
+                    // there.
                     let is_behind = members
                         .iter()
                         .any(|member| !matches!(member, Declaration::Ellipsis(_)));
@@ -136,6 +141,8 @@ impl DefinitionWriter {
         build::structure(members)
     }
 
+    /// Copies a field of a struct that cannot be merged. `tree` is the evaluated value of that
+    /// struct, from which a computed label gets its name.
     fn whole_field(&mut self, field: &Field, tree: Option<&Tree>) -> Field {
         let found = self.evaluated_field(field, tree);
         let label = match found {
@@ -149,6 +156,7 @@ impl DefinitionWriter {
             },
             _ => self.label(&field.label),
         };
+
         let tree = found.map(|found| &found.value);
         let value = match &field.value {
             Expression::Alias(node) => {
@@ -169,6 +177,7 @@ impl DefinitionWriter {
             value => self.copy_expression(value),
         };
         let mut out = build::field(label, field.constraint, value);
+
         let bare = if let Expression::Alias(node) = &field.value {
             &node.value
         } else {
@@ -180,6 +189,8 @@ impl DefinitionWriter {
         {
             out.span = self.links.write(path.clone());
         }
+
+        // A postfix alias is dropped if every reference can use the label instead.
         if let Some(alias) = field
             .alias
             .as_ref()
@@ -193,6 +204,7 @@ impl DefinitionWriter {
                 .map(|label| build::identifier(&label.name));
             out.alias = Some(alias);
         }
+
         out.attributes = field
             .attributes
             .iter()
@@ -206,6 +218,7 @@ impl DefinitionWriter {
         out
     }
 
+    /// Copies a label. Parentheses around a string or an interpolation are removed.
     fn label(&mut self, label: &Label) -> Label {
         match label {
             Label::Identifier(name) => build::label(&name.name, false),
@@ -260,6 +273,7 @@ impl DefinitionWriter {
             .find(|found| found.value.spans.contains(&span))
     }
 
+    /// Copies the expression of a pattern's label, and gives its alias an unused name.
     fn pattern(&mut self, element: &Expression) -> Expression {
         let Expression::Alias(node) = element else {
             return self.copy_expression(element);
@@ -292,7 +306,7 @@ fn is_computed(label: &Label) -> bool {
     }
 }
 
-/// Clauses stay on the lines that they are written on.
+/// Keeps a line break before a clause, and resets any other spacing.
 fn keep_line_break(space: Space) -> Space {
     if matches!(space, Space::Newline | Space::Section) {
         space

@@ -11,7 +11,7 @@ use crate::export::astutil::names::ResolvedNames;
 use crate::export::astutil::unique::SuffixGenerator;
 use crate::syntax::ast::*;
 
-/// What is written so far.
+/// The state for rewriting source expressions into the output of `cue def`.
 #[derive(Default)]
 pub(super) struct DefinitionWriter {
     pub names: ResolvedNames,
@@ -19,16 +19,16 @@ pub(super) struct DefinitionWriter {
     pub depth: usize,
     /// The packages that are referred to: path and local name.
     pub imported: BTreeMap<(String, String), ()>,
-    /// The order in which they were first referred to.
+    /// The same packages, in the order of their first reference.
     pub import_order: Vec<(String, String)>,
-    /// The name of each `let` that is referred to, with its value.
+    /// The `let`s in scope, by the spans of their names.
     pub lets: HashMap<Span, LetBinding>,
-    /// Names given to lets: the span of the first with it.
+    /// The names that were given to `let`s, each with the span of its `let`.
     pub let_names: HashMap<String, Span>,
     /// The names of aliases, by their spans.
     pub aliases: HashMap<Span, String>,
     pub links: Links,
-    /// Whether references are taken as they are.
+    /// Whether references are copied without linking them to their fields.
     pub skips_links: bool,
     /// The source of suffixes for unique names.
     pub suffixes: SuffixGenerator,
@@ -47,13 +47,14 @@ pub(super) struct LetBinding {
 }
 
 impl DefinitionWriter {
+    /// Writes `a: {b: 1}` as `a: b: 1`, unless an incomplete value is shown.
     pub(super) fn collapse(&self, field: &mut Field) {
         if !self.shows_incomplete {
             build::collapse(field);
         }
     }
 
-    /// A package is referred to by a local name.
+    /// Records that the package at `path` is referred to by the name `local`.
     pub(super) fn import(&mut self, path: &str, local: &str) {
         let key = (path.to_owned(), local.to_owned());
         if self.imported.insert(key.clone(), ()).is_none() {
@@ -61,7 +62,7 @@ impl DefinitionWriter {
         }
     }
 
-    /// A name that nothing else has.
+    /// Reserves a name that no field, reference or `let` has: `base`, with a suffix if needed.
     pub(super) fn unused_name(&mut self, base: &str) -> String {
         let used = &self.names.used;
         let lets = &self.let_names;
@@ -113,7 +114,8 @@ impl DefinitionWriter {
         }
     }
 
-    /// The declarations of the lets that were referred to.
+    /// Takes the `let`s at `spans` out of scope. Returns the declarations of those that were
+    /// referred to.
     pub(super) fn close_lets(&mut self, spans: &[Span]) -> Vec<Declaration> {
         let mut out = Vec::new();
         for span in spans {
@@ -135,6 +137,7 @@ impl DefinitionWriter {
         if binding.value.is_some() {
             return Some(binding.name.clone());
         }
+
         let source = binding.source.clone();
         let mut name = binding.name.clone();
         let taken = self
@@ -146,6 +149,8 @@ impl DefinitionWriter {
             name = self.unused_name(&name);
         }
         self.let_names.insert(name.clone(), span);
+
+        // Store a placeholder first, so that a `let` which refers to itself ends the recursion.
         if let Some(binding) = self.lets.get_mut(&span) {
             binding.name.clone_from(&name);
             binding.value = Some(build::name("_"));

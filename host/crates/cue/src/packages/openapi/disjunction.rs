@@ -1,4 +1,4 @@
-//! Values taken apart: those that hold together, and those of which one is chosen.
+//! Splits values into the operands of `&` and `|`, and writes disjunctions as `enum` or `oneOf`.
 
 use super::draft::{SchemaDraft, object};
 use super::refusal::Generated;
@@ -8,7 +8,7 @@ use crate::session::{Choice, Shape};
 use crate::{Kinds, Node, Value};
 
 impl SchemaWriter<'_> {
-    /// What a value is a reference to, through all references.
+    /// The field at the end of a chain of references, or `node` itself if it is not a reference.
     pub fn follow_references(&mut self, node: Node) -> Generated<Node> {
         let mut node = node;
         for _ in 0..64 {
@@ -20,7 +20,8 @@ impl SchemaWriter<'_> {
         Ok(node)
     }
 
-    /// The values that hold together in a value, each once.
+    /// The operands of `&` that a value is written with, flattened and without repetitions among
+    /// the operands of one `&`. Any other value is its own only operand.
     pub fn conjuncts(&mut self, node: Node) -> Generated<Vec<Node>> {
         match expressions::decompose(self.session.evaluator(), node)? {
             Composition::And(parts) => {
@@ -34,8 +35,8 @@ impl SchemaWriter<'_> {
         }
     }
 
-    /// The values of which a value is one, and whether they are marked; none if it is no
-    /// disjunction as it is written.
+    /// The operands of `|` that a value is written with, flattened, each with whether it is marked
+    /// as a default. Empty if the value is not written as a disjunction.
     pub fn disjuncts(&mut self, node: Node) -> Generated<Vec<(Node, bool)>> {
         let Composition::Or(disjuncts) = expressions::decompose(self.session.evaluator(), node)?
         else {
@@ -56,6 +57,7 @@ impl SchemaWriter<'_> {
         Ok(out)
     }
 
+    /// Drops each value that is identical to an earlier one and equally closed.
     fn distinct(&mut self, parts: Vec<Node>) -> Generated<Vec<Node>> {
         let mut out: Vec<Node> = Vec::new();
         for part in parts {
@@ -87,7 +89,8 @@ impl SchemaWriter<'_> {
         Ok(false)
     }
 
-    /// The ways without defaults that another way allows anyway.
+    /// The distinct disjuncts, without the defaults that a disjunct which is not a default
+    /// subsumes.
     pub fn without_covered_defaults(
         &mut self,
         disjuncts: Vec<(Node, bool)>,
@@ -108,7 +111,8 @@ impl SchemaWriter<'_> {
         self.distinct(left)
     }
 
-    /// The same for what a disjunction came to. Defaults change places with what stands in front.
+    /// Like [`Self::without_covered_defaults`], for the branches of an evaluated disjunction. The
+    /// defaults are swapped to the front.
     pub fn choices(&mut self, choices: Vec<(Choice, bool)>) -> Generated<Vec<Subschema>> {
         let others: Vec<_> = choices
             .iter()
@@ -139,7 +143,8 @@ impl SchemaWriter<'_> {
         Ok(parts)
     }
 
-    /// Adds a choice between values.
+    /// Adds a disjunction of `parts` to a schema: `null` as `nullable`, other scalars as `enum`,
+    /// and the rest as `oneOf`.
     pub fn disjunction(&mut self, draft: &mut SchemaDraft, parts: Vec<Subschema>) -> Generated<()> {
         if let [only] = parts.as_slice() {
             return self.evaluated(draft, only);
@@ -157,6 +162,7 @@ impl SchemaWriter<'_> {
         if is_nullable {
             draft.set_once("nullable", Value::Bool(true));
         }
+
         match others.as_slice() {
             [] if values.is_empty() || draft.parent.is_some() => Ok(()),
             [] => {
@@ -168,6 +174,8 @@ impl SchemaWriter<'_> {
         }
     }
 
+    /// Sets `oneOf` to an `enum` of the scalar `values` and a schema for each of the `others`. Sets
+    /// nothing if one of the others allows everything.
     fn one_of(
         &mut self,
         draft: &mut SchemaDraft,
@@ -186,6 +194,7 @@ impl SchemaWriter<'_> {
             }
             schemas.push(schema);
         }
+
         let mut values_of: Vec<Choice> = Vec::new();
         for part in others {
             values_of.push(match part {
@@ -193,13 +202,14 @@ impl SchemaWriter<'_> {
                 part => part.into(),
             });
         }
+
         let mut one_of = Vec::new();
         if !values.is_empty() {
             one_of.push(object("enum", Value::List(values)));
         }
         for (index, wide) in values_of.iter().enumerate() {
-            // Exactly one schema must fit: what another one covers as well is taken out of the
-            // wider one.
+            // Exactly one schema must fit, so each schema excludes the narrower ones that it
+            // subsumes.
             let mut covered = Vec::new();
             for (at, (narrow, schema)) in values_of.iter().zip(&schemas).enumerate() {
                 if at != index
@@ -222,7 +232,7 @@ impl SchemaWriter<'_> {
         Ok(())
     }
 
-    /// The scalar that a part is.
+    /// The value of a subschema that is a single scalar.
     fn scalar(&self, part: &Subschema) -> Option<Value> {
         match part {
             Subschema::Scalar(value) => Some(value.clone()),

@@ -1,4 +1,4 @@
-//! The document around the schemas, and what the configuration says of it.
+//! Builds the OpenAPI document around the schemas, and reads the configuration.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::program::Presence;
 use crate::session::{Code, FieldClass, Session, Shape};
 use crate::{Kinds, Node, Value};
 
-/// The document of a schema value.
+/// Builds the OpenAPI document for the definitions in `schema`. `config` is a `#Config`.
 pub(super) fn write(session: &mut Session, config: Node, schema: Node) -> Generated<Value> {
     check(session, config)?;
     if matches!(
@@ -21,6 +21,7 @@ pub(super) fn write(session: &mut Session, config: Node, schema: Node) -> Genera
     {
         return Err(Failure::incomplete("the configuration is not concrete").into());
     }
+
     let version = version(session, config)?;
     let has_exclusive_flags = match &*version {
         "3.0.0" => true,
@@ -38,6 +39,7 @@ pub(super) fn write(session: &mut Session, config: Node, schema: Node) -> Genera
         Some(info) => Some(given_info(session, info)?),
         None => None,
     };
+
     let named = expressions::named_argument(session.graph(), schema);
     let value = named.unwrap_or(schema);
     check(session, value)?;
@@ -51,12 +53,15 @@ pub(super) fn write(session: &mut Session, config: Node, schema: Node) -> Genera
         named.is_none(),
     )
     .all()?;
+
+    // The configuration's info section takes precedence over that of the schema value.
     let own = own_info(session, value)?;
     let info = match info {
         Some(info @ Value::Struct(_)) => info,
         Some(_) => return Err(Failure::eval("the info section must be a struct").into()),
         None => described(session, value, own)?,
     };
+
     let components = Value::Struct(vec![member("schemas", schemas)]);
     let members = [
         ("openapi", text(version)),
@@ -72,6 +77,7 @@ pub(super) fn write(session: &mut Session, config: Node, schema: Node) -> Genera
     ))
 }
 
+/// The OpenAPI version that the configuration asks for. An empty string means 3.0.0.
 fn version(session: &mut Session, config: Node) -> Generated<Arc<str>> {
     let Some(field) = session.member(config, "version") else {
         let label = session.regular_label("version");
@@ -103,13 +109,15 @@ fn given_info(session: &mut Session, node: Node) -> Generated<Value> {
     }
 }
 
-/// What the fields of the schema value itself say of the document.
+/// The `info` and `$version` fields of the schema value.
 #[derive(Default)]
 struct OwnInfo {
     section: Option<Node>,
     version: Option<Arc<str>>,
 }
 
+/// Reads the regular fields of the schema value. Fails for any but `info`, `$version` and those
+/// that an attribute renames to `-`.
 fn own_info(session: &mut Session, schema: Node) -> Generated<OwnInfo> {
     let mut own = OwnInfo::default();
     for field in session.arcs(schema) {
@@ -140,6 +148,7 @@ fn renamed(attribute: &str) -> Option<String> {
     (!first.is_empty()).then(|| first.to_owned())
 }
 
+/// The value of a node, if the node exists and is a string that is not empty.
 pub(super) fn nonempty_string(session: &Session, node: Option<Node>) -> Option<Arc<str>> {
     match session.scalar(node?)? {
         Value::String(text) if !text.is_empty() => Some(text),
@@ -147,7 +156,7 @@ pub(super) fn nonempty_string(session: &Session, node: Option<Node>) -> Option<A
     }
 }
 
-/// The info section by what the schema value says; title and version are always there.
+/// Builds the info section from the schema value, and fills in a missing title or version.
 fn described(session: &mut Session, schema: Node, own: OwnInfo) -> Generated<Value> {
     let mut members: Members = match own.section {
         Some(section) => {

@@ -43,7 +43,7 @@ pub(super) fn object(name: &str, value: Value) -> Value {
     Value::Struct(vec![member(name, value)])
 }
 
-/// What the schema says that a branch of it stands in.
+/// What a branch inherits from the schema that it is a branch of.
 #[derive(Clone, Default)]
 pub(super) struct EnclosingSchema {
     pub kind: Option<&'static str>,
@@ -52,28 +52,28 @@ pub(super) struct EnclosingSchema {
     pub merged: Option<Rc<MergedValues>>,
 }
 
-/// A schema object.
+/// A schema object that is being built.
 #[derive(Default)]
 pub(super) struct SchemaDraft {
     /// `type`
     pub kind: Option<&'static str>,
     pub format: Option<&'static str>,
     pub is_deprecated: bool,
-    /// `None` for a schema of its own, which alone has a description, a default and values to
-    /// choose from.
+    /// `None` unless this is a branch or a field in one. Only a schema without a parent has a
+    /// default, or an `enum` directly in it.
     pub parent: Option<EnclosingSchema>,
     /// What the branches of this schema share.
     pub merged: Option<Rc<MergedValues>>,
-    /// Keywords that stand once, however many values hold together.
+    /// The keywords that appear only once, however many values are unified.
     single: Members,
-    /// Keywords that hold together; no group has one twice.
+    /// The other keywords. No group has a keyword twice, and several groups become an `allOf`.
     groups: Vec<Members>,
-    /// The group that takes what comes.
+    /// The index of the group that [`Self::set`] adds to.
     current: Option<usize>,
 }
 
 impl SchemaDraft {
-    /// A schema of its own, or of a field in a branch.
+    /// An empty schema. `parent` is given for a field in a branch.
     pub fn new(parent: Option<EnclosingSchema>) -> Self {
         Self {
             parent,
@@ -96,12 +96,12 @@ impl SchemaDraft {
         }
     }
 
-    /// What the fields of all branches together are, in a branch.
+    /// In a branch, the merged values of all branches.
     pub fn shared(&self) -> Option<&Rc<MergedValues>> {
         self.parent.as_ref()?.merged.as_ref()
     }
 
-    /// Says the type where nothing said it before.
+    /// Sets the type and the format, unless the type is already set.
     pub fn set_kind(&mut self, kind: &'static str, format: Option<&'static str>) {
         if self.kind.is_none() {
             self.kind = Some(kind);
@@ -109,7 +109,8 @@ impl SchemaDraft {
         }
     }
 
-    /// Adds a keyword beside the others, or in a group of its own where it is there already.
+    /// Adds a keyword to the current group, or starts a new group if the current one already has
+    /// it.
     pub fn set(&mut self, name: &'static str, value: Value) {
         let free = self
             .current
@@ -124,7 +125,7 @@ impl SchemaDraft {
         }
     }
 
-    /// Says something that cannot be said twice.
+    /// Sets a keyword that appears only once, replacing any earlier value.
     pub fn set_once(&mut self, name: &'static str, value: Value) {
         match self.single.iter_mut().find(|(other, _)| &**other == name) {
             Some((_, old)) => *old = value,
@@ -132,7 +133,7 @@ impl SchemaDraft {
         }
     }
 
-    /// Adds properties to those that other values gave.
+    /// Adds to `properties`, replacing the earlier schemas of the same names.
     pub fn add_properties(&mut self, properties: Members) {
         if properties.is_empty() {
             return;
@@ -154,12 +155,14 @@ impl SchemaDraft {
         }
     }
 
-    /// Adds a reference to a schema, or the negation of one.
+    /// Adds a keyword, such as `$ref` or `not`, in a group of its own.
     pub fn add(&mut self, name: &'static str, value: Value) {
         self.groups.push(vec![member(name, value)]);
     }
 
-    /// The object. Where references are expanded, branches say no types.
+    /// The members of the finished schema, in the order of [`ORDER`]. A branch omits the type and
+    /// the format that it shares with its parent, and any type if references are expanded
+    /// (`expands`).
     pub fn finish(mut self, expands: bool) -> Members {
         let refers = self.groups.first().is_some_and(|group| has(group, "$ref"));
         let mut members = self.single;
@@ -174,6 +177,7 @@ impl SchemaDraft {
         if self.is_deprecated {
             members.push(member("deprecated", Value::Bool(true)));
         }
+
         let mut kind = self.kind;
         let mut format = self.format;
         if let Some(parent) = &self.parent {
@@ -186,6 +190,7 @@ impl SchemaDraft {
         }
         members.extend(kind.map(|kind| member("type", text(kind))));
         members.extend(format.map(|format| member("format", text(format))));
+
         let place = |name: &str| {
             ORDER
                 .iter()
@@ -201,21 +206,21 @@ fn has(members: &Members, name: &str) -> bool {
     members.iter().any(|(other, _)| &**other == name)
 }
 
-/// What several values are together.
+/// The combined structure of several values, such as the branches of a disjunction.
 #[derive(Default)]
 pub(super) struct MergedValues {
-    /// The different ones.
+    /// The values, without those that are equivalent to an earlier one.
     pub values: Vec<Node>,
     /// The values of each field.
     pub fields: Vec<(Arc<str>, Vec<Node>)>,
-    /// What other fields, or elements, must be.
+    /// The constraints on further fields or elements.
     pub rest: Vec<Node>,
     pub is_open: bool,
     pub kinds: Kinds,
 }
 
 impl MergedValues {
-    /// Whether it is one value, which says all by itself.
+    /// Whether all the values are equivalent.
     pub fn is_single(&self) -> bool {
         self.values.len() == 1
     }
@@ -228,7 +233,7 @@ impl MergedValues {
             .map(|(_, values)| values.as_slice())
     }
 
-    /// Whether something is said of fields of any name.
+    /// Whether any of the values has `...` or a constraint on further fields or elements.
     pub fn has_rest(&self) -> bool {
         self.is_open || !self.rest.is_empty()
     }

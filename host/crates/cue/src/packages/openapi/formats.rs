@@ -7,7 +7,7 @@ use crate::program::Operator;
 use crate::session::{Session, Shape};
 use crate::{Kinds, Node, Number, Value};
 
-/// The type of values of some kinds, `null` left out.
+/// The OpenAPI type for some kinds, ignoring `null`. `None` if no single type covers them.
 pub(super) fn type_of(kinds: Kinds) -> Option<&'static str> {
     Some(match Kinds(kinds.0 & !Kinds::NULL.0) {
         Kinds::BOOL => "boolean",
@@ -20,7 +20,7 @@ pub(super) fn type_of(kinds: Kinds) -> Option<&'static str> {
     })
 }
 
-/// The kinds of what a bound can be compared with.
+/// The kinds of the values that a bound can apply to.
 pub(super) fn comparable_kinds(operator: Operator, value: &Value) -> Kinds {
     match value {
         Value::Number(_) => Kinds::NUMBER,
@@ -29,8 +29,8 @@ pub(super) fn comparable_kinds(operator: Operator, value: &Value) -> Kinds {
     }
 }
 
-/// The format that a value says by its bounds or by what judges it; `is_call` where it is written
-/// as a call.
+/// The OpenAPI format that a value's bounds or validator imply, such as `int32` or `date-time`.
+/// `is_call` says whether the value is written directly as a call.
 pub(super) fn format(session: &Session, node: Node, is_call: bool) -> Option<&'static str> {
     let Shape::Constraint {
         bounds, validators, ..
@@ -61,7 +61,7 @@ pub(super) fn format(session: &Session, node: Node, is_call: bool) -> Option<&'s
     }
 }
 
-/// The name of a range of numbers.
+/// The format whose range of numbers is exactly that from `low` to `high`.
 fn range(kinds: Kinds, low: &(Operator, Value), high: &(Operator, Value)) -> Option<&'static str> {
     let (
         (Operator::GreaterOrEqual, Value::Number(low)),
@@ -70,6 +70,7 @@ fn range(kinds: Kinds, low: &(Operator, Value), high: &(Operator, Value)) -> Opt
     else {
         return None;
     };
+
     let float = |text: &str| {
         text.parse::<BigDecimal>()
             .ok()
@@ -97,6 +98,7 @@ fn range(kinds: Kinds, low: &(Operator, Value), high: &(Operator, Value)) -> Opt
             float("1.797693134862315708145274237317043567981e+308"),
         ),
     ];
+
     let same = |a: &Number, b: &Number| a.compare(b) == Some(std::cmp::Ordering::Equal);
     let fits = |(_, of, range): &(_, Kinds, Option<(Number, Number)>)| {
         *of == kinds

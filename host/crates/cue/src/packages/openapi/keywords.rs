@@ -1,4 +1,4 @@
-//! The keywords of each type: what a value came to, said in a schema.
+//! Translates evaluated values into the schema keywords of each type.
 
 use std::sync::Arc;
 
@@ -13,7 +13,8 @@ use crate::session::{FieldClass, Shape};
 use crate::{Kinds, Node, Value};
 
 impl SchemaWriter<'_> {
-    /// Adds what a value came to.
+    /// Adds the keywords for a value's evaluated shape, regardless of the references that it was
+    /// written with.
     pub fn evaluated(&mut self, draft: &mut SchemaDraft, value: &Subschema) -> Generated<()> {
         let node = match value {
             Subschema::Scalar(value) => {
@@ -50,11 +51,13 @@ impl SchemaWriter<'_> {
         Ok(())
     }
 
+    /// Adds the keywords for a bound such as `>=0` or `=~"a"`. Fails if OpenAPI cannot express it.
     fn bound(&self, draft: &mut SchemaDraft, operator: Operator, operand: Value) -> Generated<()> {
         if matches!(draft.format, Some("int32" | "int64" | "float" | "double")) {
-            // The format says it.
+            // The format already implies the bounds.
             return Ok(());
         }
+
         let (limit, exclusive) = match operator {
             Operator::Less | Operator::LessOrEqual => ("maximum", "exclusiveMaximum"),
             _ => ("minimum", "exclusiveMinimum"),
@@ -97,7 +100,7 @@ impl SchemaWriter<'_> {
         Ok(())
     }
 
-    /// Says what functions ask of a value, as far as there are keywords for it.
+    /// Adds the keywords for a node's validators. Validators without a keyword are left out.
     fn validators(&self, draft: &mut SchemaDraft, node: Node) {
         let arguments = details::validator_arguments(self.session.graph(), node);
         for (name, arguments) in details::validator_names(self.session.graph(), node)
@@ -124,6 +127,8 @@ impl SchemaWriter<'_> {
         }
     }
 
+    /// Adds the keywords for a struct. Each definition in it becomes a separate schema of the
+    /// document.
     fn object(&mut self, draft: &mut SchemaDraft, node: Node) -> Generated<()> {
         draft.set_kind("object", None);
         let shared = draft.shared().cloned();
@@ -157,10 +162,12 @@ impl SchemaWriter<'_> {
                 _ => {}
             }
         }
+
         if !required.is_empty() {
             draft.set("required", Value::List(required));
         }
         draft.add_properties(properties);
+
         if shared.is_none_or(|shared| !shared.has_rest())
             && let Some(value) = fields::any_field(self.session.evaluator(), node)?
         {
@@ -172,7 +179,8 @@ impl SchemaWriter<'_> {
         Ok(())
     }
 
-    /// The schema of a field in a branch, where all branches say together what it is.
+    /// The schema of a field in a branch. `sources` are the field's values in all branches. If they
+    /// are equivalent, the enclosing schema describes the field, and the result is empty.
     fn in_branch(&mut self, sources: &[Node], field: Node) -> Generated<Members> {
         let merged = self.merge(sources)?;
         if merged.is_single() {
@@ -185,6 +193,7 @@ impl SchemaWriter<'_> {
         self.schema("*", Subschema::Generated(field), Some(parent))
     }
 
+    /// Adds the keywords for a list: its elements, and the type of further elements if it is open.
     fn array(&mut self, draft: &mut SchemaDraft, node: Node) -> Generated<()> {
         draft.set_kind("array", None);
         let mut items = Vec::new();
@@ -215,7 +224,7 @@ impl SchemaWriter<'_> {
     }
 }
 
-/// Lower bounds, upper bounds, others.
+/// Sorts bounds: lower bounds first, then upper bounds, then the others.
 fn in_order(mut bounds: Vec<(Operator, Value)>) -> Vec<(Operator, Value)> {
     bounds.sort_by_key(|(operator, _)| match operator {
         Operator::Greater | Operator::GreaterOrEqual => 0,
@@ -225,6 +234,7 @@ fn in_order(mut bounds: Vec<(Operator, Value)>) -> Vec<(Operator, Value)> {
     bounds
 }
 
+/// Sets the type that some kinds have, or `nullable` for `null` alone.
 fn add_kinds(draft: &mut SchemaDraft, kinds: Kinds) {
     match kinds {
         Kinds::NULL => draft.set_once("nullable", Value::Bool(true)),
@@ -238,6 +248,7 @@ fn add_kinds(draft: &mut SchemaDraft, kinds: Kinds) {
     }
 }
 
+/// Sets the type of a scalar and, outside of a branch, an `enum` with its value.
 fn add_scalar(draft: &mut SchemaDraft, value: &Value) {
     add_kinds(draft, value.kinds());
     if draft.parent.is_none() {

@@ -1,5 +1,6 @@
-//! Schemas without references, in the form that Kubernetes calls structural: all fields of all
-//! branches of a disjunction stand together, and the branches say only what is more in them.
+//! Schemas without references, in the form that Kubernetes calls structural. The enclosing schema
+//! lists the fields of all branches of a disjunction, and each branch has only what is specific to
+//! it.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use crate::session::{Choice, FieldClass, Shape};
 use crate::{Kinds, Node, Value};
 
 impl SchemaWriter<'_> {
-    /// The schema of a value with everything that it refers to.
+    /// The schema of a value with all its references expanded. Fails if the value is recursive.
     pub fn expanded(&mut self, node: Node) -> Generated<Members> {
         let behind = match expressions::referent(self.session.evaluator(), node)? {
             Some(Referent::Field(_)) => self.follow_references(node)?,
@@ -33,7 +34,7 @@ impl SchemaWriter<'_> {
         schema
     }
 
-    /// What values are together.
+    /// Combines the fields and element types of several values.
     pub fn merge(&mut self, sources: &[Node]) -> Generated<MergedValues> {
         let mut merged = MergedValues::default();
         for source in sources {
@@ -42,6 +43,8 @@ impl SchemaWriter<'_> {
         Ok(merged)
     }
 
+    /// Adds the fields and element types of a value to `merged`. For a disjunction of structs, adds
+    /// those of each branch.
     fn gather(&mut self, merged: &mut MergedValues, node: Node) -> Generated<()> {
         self.check(node)?;
         merged.kinds = self.kinds(node)?;
@@ -73,6 +76,7 @@ impl SchemaWriter<'_> {
                 .extend(fields::any_element(self.session.evaluator(), node)?),
             _ => {}
         }
+
         for known in merged.values.clone() {
             if subsumption::subsumes(self.session.evaluator(), known, node)?
                 && subsumption::subsumes(self.session.evaluator(), node, known)?
@@ -84,8 +88,8 @@ impl SchemaWriter<'_> {
         Ok(())
     }
 
-    /// The schema of what values are together; `whole` is the value that they are the ways of, or
-    /// one of them.
+    /// The schema of the value `whole`, with the properties of all its branches at the top.
+    /// `merged` is the result of [`Self::merge`] for `whole`.
     fn common(&mut self, merged: MergedValues, whole: Node) -> Generated<Members> {
         let mut draft = SchemaDraft::default();
         self.describe(&mut draft, whole);
@@ -95,6 +99,7 @@ impl SchemaWriter<'_> {
             }
             return self.fill(draft, &Subschema::Evaluated(whole));
         }
+
         let mut properties = Members::new();
         for (name, values) in &merged.fields {
             properties.push((
@@ -116,11 +121,12 @@ impl SchemaWriter<'_> {
             };
             draft.set_once(keyword, Value::Struct(schema));
         }
+
         draft.merged = Some(Rc::new(merged));
         self.fill(draft, &Subschema::Generated(whole))
     }
 
-    /// The schema of the values that a field has in different ways.
+    /// The schema that the values of one field in different branches have in common.
     fn common_field_schema(&mut self, values: &[Node]) -> Generated<Members> {
         self.nested(|schemas| schemas.common_field_schema_inner(values))
     }

@@ -4,9 +4,9 @@
 //! MarshalSchema ─► document ─► schemas ─► draft ─► JSON
 //! ```
 //!
-//! The names, the order and the shape of what is written are those of `cue`, for people compare
-//! documents. Where a value has no form in OpenAPI, the function fails; what OpenAPI cannot say of
-//! fields that may be added is left out.
+//! The output has the same names, order and shape as that of `cue`, because people compare the
+//! documents. The function fails for a value that has no form in OpenAPI. Constraints on further
+//! fields that OpenAPI cannot express are left out.
 
 mod disjunction;
 mod document;
@@ -64,6 +64,7 @@ pub(super) static OPENAPI: Package = Package {
 ",
 };
 
+/// `MarshalSchema(config, schema)`: the OpenAPI document as JSON text.
 fn marshal(arguments: &[Value], host: &mut dyn Host) -> Result<Value, Failure> {
     let [Value::Handle(config), Value::Handle(schema)] = *arguments else {
         return Err(Failure::eval("the arguments are not two constraints"));

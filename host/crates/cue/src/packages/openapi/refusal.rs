@@ -10,7 +10,7 @@ pub(super) enum Refusal {
     Stop(Stop),
     /// A part of the schema is not known before the apply.
     Unknown,
-    /// It cannot be written.
+    /// The schema is invalid, or has no form in OpenAPI.
     Failure(Failure),
 }
 

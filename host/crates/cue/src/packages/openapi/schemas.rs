@@ -1,5 +1,5 @@
-//! From values to schemas: what holds together, what refers to another schema, and which schemas
-//! there are.
+//! Turns values into schemas. This module splits conjunctions, turns references into `$ref`, and
+//! keeps track of the schemas that the document needs.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,19 +14,19 @@ use crate::program::Presence;
 use crate::session::{Choice, Code, FieldClass, Session, Shape};
 use crate::{Kinds, Node, Set, Value};
 
-/// How deep schemas may stand in each other.
+/// How deeply schemas may be nested.
 const MAXIMUM_NESTING: usize = 400;
 
-/// A value on its way into a schema.
+/// A value for which a schema is written.
 #[derive(Clone)]
 pub(super) enum Subschema {
     /// A scalar.
     Scalar(Value),
     /// Any value of some kinds.
     Kinds(Kinds),
-    /// A value with the expressions that it was made of: references stay references.
+    /// A node that is written from its expressions, so that references stay references.
     Generated(Node),
-    /// What a value came to.
+    /// A node that is written from its evaluated value.
     Evaluated(Node),
 }
 
@@ -55,18 +55,19 @@ pub(super) struct SchemaWriter<'s> {
     pub session: &'s mut Session,
     pub config: Config,
     schema: Node,
-    /// Where names start: the schema value if it has no name itself.
+    /// The node at which the names of schemas start: the schema value if it was not passed by name,
+    /// or else the root.
     top: Node,
     /// The names that lead to the value that is being written.
     path: Vec<String>,
     written: BTreeMap<String, Value>,
-    /// What was referred to and is not written yet: by name, with the names that lead there.
+    /// The schemas that were referred to and are not written yet, by name, each with its path.
     open: BTreeMap<String, (Vec<String>, Subschema)>,
     referred: Set<String>,
     /// Where references are expanded, the values that are being written.
     pub parent: Vec<Node>,
     depth: usize,
-    /// How many bytes the schemas take so far, about.
+    /// An estimate of the bytes that the schemas take so far.
     taken: usize,
 }
 
@@ -88,7 +89,8 @@ impl<'s> SchemaWriter<'s> {
         }
     }
 
-    /// The schemas of all definitions, and of what they refer to.
+    /// Writes the schemas of all definitions in the schema value, and of everything that they refer
+    /// to. Returns them as an object, sorted by name.
     pub fn all(mut self) -> Generated<Value> {
         for field in fields::all_fields(self.session.evaluator(), self.schema)? {
             let name = self.session.label_name(field.label);
@@ -101,6 +103,8 @@ impl<'s> SchemaWriter<'s> {
                 self.written.insert(name, Value::Struct(schema));
             }
         }
+
+        // Writing a schema may refer to further ones.
         while let Some((name, (mut path, value))) = self.open.pop_first() {
             let last = path.pop().unwrap_or_default();
             self.path = path;
@@ -115,7 +119,7 @@ impl<'s> SchemaWriter<'s> {
         ))
     }
 
-    /// Adds the schema of a definition that stands in the value that is being written.
+    /// Adds the schema of a definition that is nested in the value which is being written.
     pub fn add_definition(&mut self, name: &str, schema: Members) {
         let name = self
             .path
@@ -127,7 +131,8 @@ impl<'s> SchemaWriter<'s> {
         self.written.insert(name, Value::Struct(schema));
     }
 
-    /// The schema of a value under a name; `parent` if it is a field of a branch.
+    /// Writes the schema of a value, with `name` appended to the current path. `parent` is given if
+    /// the value is a field of a branch.
     pub fn schema(
         &mut self,
         name: &str,
@@ -146,7 +151,7 @@ impl<'s> SchemaWriter<'s> {
         Ok(schema)
     }
 
-    /// Goes one step further down.
+    /// Runs `go` one level of nesting deeper. Fails at [`MAXIMUM_NESTING`].
     pub fn nested<T>(&mut self, go: impl FnOnce(&mut Self) -> Generated<T>) -> Generated<T> {
         if self.depth >= MAXIMUM_NESTING {
             return Err(Failure::eval("the schema is nested too deeply").into());
@@ -157,7 +162,7 @@ impl<'s> SchemaWriter<'s> {
         result
     }
 
-    /// Takes room for a part of the document.
+    /// Counts bytes towards the size of the document. Fails if it exceeds the session's budget.
     pub fn reserve_bytes(&mut self, bytes: usize) -> Generated<()> {
         self.taken += bytes;
         if self.taken > self.session.available() {
@@ -168,7 +173,7 @@ impl<'s> SchemaWriter<'s> {
         Ok(())
     }
 
-    /// Writes a value into a schema of its own.
+    /// Completes `draft` with the type, format, keywords and description of a value.
     pub fn fill(&mut self, mut draft: SchemaDraft, value: &Subschema) -> Generated<Members> {
         if let Subschema::Generated(node) | Subschema::Evaluated(node) = *value {
             self.check(node)?;
@@ -197,6 +202,7 @@ impl<'s> SchemaWriter<'s> {
         Ok(draft.finish(self.config.expands))
     }
 
+    /// Sets `description` from the doc comments of a node, if it has any.
     pub fn describe(&mut self, draft: &mut SchemaDraft, node: Node) {
         let description = details::documentation(self.session.graph(), node).join("\n\n");
         if !description.is_empty() {
@@ -206,7 +212,7 @@ impl<'s> SchemaWriter<'s> {
 
     /// The kinds that a value may have.
     pub fn kinds(&mut self, node: Node) -> Generated<Kinds> {
-        // A reference to a value that it stands in was not followed.
+        // A reference to an enclosing value was not followed, so use the kinds of its target.
         let is_cycle = self.session.error_code(node) == Some(Code::Structural);
         Ok(
             match expressions::referent(self.session.evaluator(), node)? {
@@ -218,7 +224,8 @@ impl<'s> SchemaWriter<'s> {
         )
     }
 
-    /// Fails for an error. That a value contains itself is one only where it is followed.
+    /// Evaluates a node, and fails if it is an error or not known. A structural cycle is accepted,
+    /// since it can be written as a `$ref`.
     pub fn check(&mut self, node: Node) -> Generated<()> {
         self.session.evaluator().ensure(node)?;
         if self.session.error_code(node) == Some(Code::Structural) {
@@ -228,7 +235,7 @@ impl<'s> SchemaWriter<'s> {
         }
     }
 
-    /// Adds a value to a schema; whether it is nothing but a reference to another.
+    /// Adds a value to a schema. Returns whether the value is only a reference to another schema.
     pub fn value(&mut self, draft: &mut SchemaDraft, value: &Subschema) -> Generated<bool> {
         self.nested(|schemas| schemas.value_inside(draft, value))
     }
@@ -241,7 +248,11 @@ impl<'s> SchemaWriter<'s> {
             }
             return Ok(false);
         };
+
         self.check(node)?;
+
+        // Operands of `&` that are references become `$ref`s, unless a format describes the value
+        // as a whole.
         let mut names: Vec<String> = Vec::new();
         let mut rest: Vec<Node> = Vec::new();
         if draft.format.is_some() {
@@ -264,6 +275,8 @@ impl<'s> SchemaWriter<'s> {
             }
         }
         let is_reference = rest.is_empty() && names.len() == 1;
+
+        // Structs are written operand by operand. Other values are unified first.
         if !rest.is_empty() {
             let whole = match rest.as_slice() {
                 _ if names.is_empty() => node,
@@ -279,13 +292,15 @@ impl<'s> SchemaWriter<'s> {
                 self.evaluated(draft, &Subschema::Evaluated(whole))?;
             }
         }
+
         if names.is_empty() {
             self.default(draft, node)?;
         }
         Ok(is_reference)
     }
 
-    /// The name of the schema that a value refers to, which is written, too.
+    /// The name of the schema that a value refers to, which is also queued to be written. `None` if
+    /// the value is not a reference, or if references are expanded.
     fn reference(&mut self, node: Node) -> Generated<Option<String>> {
         let referent = if self.config.expands {
             None
@@ -317,7 +332,7 @@ impl<'s> SchemaWriter<'s> {
         Ok(Some(name))
     }
 
-    /// Adds one of the values that hold together.
+    /// Adds one operand of `&` to a schema. The branches of a disjunction keep their references.
     fn conjunct(&mut self, draft: &mut SchemaDraft, node: Node) -> Generated<()> {
         let node = if self.config.expands {
             self.follow_references(node)?
@@ -340,7 +355,8 @@ impl<'s> SchemaWriter<'s> {
         self.disjunction(draft, parts)
     }
 
-    /// Says the default of a value, if it has one that is not just an empty list.
+    /// Sets `default` from the default of a value, or from the elements of an open list. Branches
+    /// get no default, and an empty list is left out.
     fn default(&mut self, draft: &mut SchemaDraft, node: Node) -> Generated<()> {
         if draft.parent.is_some() {
             return Ok(());
@@ -376,7 +392,7 @@ impl<'s> SchemaWriter<'s> {
     }
 }
 
-/// What a member of a schema takes without the schemas in it.
+/// The size of a keyword's value without the schemas in it, which are counted separately.
 fn own_size(value: &Value) -> usize {
     match value {
         Value::Struct(_) => 0,
@@ -402,16 +418,17 @@ fn is_deprecation(attribute: &str) -> bool {
     })
 }
 
-/// What a caller chooses. That all references are resolved within the document needs no choice.
+/// The options from `#Config`. There is none for `selfContained`, because references are always
+/// resolved within the document.
 pub(super) struct Config {
-    /// Whether a bound is excluded by a flag beside it, as in OpenAPI 3.0, or by a keyword of its
-    /// own.
+    /// Whether `exclusiveMinimum` and `exclusiveMaximum` are flags beside the bound, as in OpenAPI
+    /// 3.0, rather than bounds themselves.
     pub has_exclusive_flags: bool,
     /// Whether schemas are written where they are referred to.
     pub expands: bool,
 }
 
-/// Reads a value; fails where it is an error.
+/// Evaluates a node and records the read. Fails if the node is an error or is not known yet.
 pub(super) fn check(session: &mut Session, node: Node) -> Generated<()> {
     session.evaluator().ensure(node)?;
     let Evaluator { graph, tracer, .. } = session.evaluator();
