@@ -148,7 +148,10 @@ impl DefinitionWriter {
             }
             _ if self.is_self_contained(expression) => {
                 let is_top = matches!(expression, Expression::Identifier(name) if name.name == "_");
-                let is_narrower_than_top = |tree: &Tree| !matches!(&tree.content, Content::Kinds(kinds) if kinds.contains(Kinds::TOP));
+                let is_narrower_than_top = |tree: &Tree| match &tree.content {
+                    Content::Kinds(kinds) => !kinds.contains(Kinds::TOP),
+                    _ => true,
+                };
                 let is_redundant = is_top && !embedded && tree.is_some_and(is_narrower_than_top);
                 if !is_redundant {
                     parts.values.push(expression);
