@@ -4,6 +4,8 @@ use std::error::Error;
 use std::fmt::Display;
 
 use pravo_model::Path;
+#[doc(hidden)]
+pub use pravo_model::provider::FAILED_LOGIN;
 pub use pravo_model::provider::ProviderDiagnostic as Diagnostic;
 
 use crate::mismatch::Mismatch;

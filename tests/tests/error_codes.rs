@@ -66,3 +66,16 @@ fn the_page_lists_exactly_the_codes_in_use() {
         "in {PAGE}, add {missing:?} and remove {unused:?}"
     );
 }
+
+/// A renamed code would silently stop matching such a literal.
+#[test]
+fn no_decision_compares_a_code_with_a_literal() {
+    let comparison = r#"(\bcode(?:\.as_str\(\))?(?: [=!]= |, |\.starts_with\(|\.ends_with\()"[a-z]*\.[a-z_-]*")"#;
+    for (file, source) in host_code() {
+        let found = captures(comparison, &source);
+        assert!(
+            found.is_empty(),
+            "{file:?} has {found:?}; use a constant of pravo_diag::codes"
+        );
+    }
+}

@@ -12,7 +12,7 @@ use pravo_cue::export::values::{Unfit, concrete};
 use pravo_cue::export::{definition, definition_at, definition_of, json, toml, yaml};
 use pravo_cue::syntax::ast::{Expression, File};
 use pravo_cue::syntax::format_expression;
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 
 use crate::context::CommandContext;
 use crate::cue::Placing;
@@ -102,7 +102,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Eval) -> Outcome {
         Loaded::from_arguments(&loader, &arguments.files, Data::Merged, &arguments.placing)?;
     if !arguments.show_sensitive && loaded.iter().any(|loaded| loaded.has_sensitive_tag) {
         let error = Diagnostic::error(
-            "cue.tag",
+            codes::CUE_TAG,
             "a variable sets a sensitive field, and pravo eval does not hide values",
         );
         return Err(Failure::of(error.with_help(
@@ -435,7 +435,7 @@ fn unfit_failure(evaluated: &Evaluated, unfit: &Unfit) -> Failure {
         Unfit::Open(path) => {
             let what = if path.is_empty() { "the value" } else { path };
             Failure::message(
-                "cue.incomplete",
+                codes::CUE_INCOMPLETE,
                 format!("{what} is not concrete: this format cannot express constraints"),
             )
         }

@@ -8,6 +8,7 @@
 use std::path::{Path, PathBuf};
 
 use pravo_cue::data::Format;
+use pravo_diag::codes;
 use pravo_files::Scope;
 use pravo_specification::load::{Encoding, Reader, Tags, is_package_file, package_name};
 use pravo_workspace::preview::is_initialised;
@@ -225,8 +226,11 @@ fn packages(
     if found.is_empty() {
         let help = "a pattern matches directories with .cue files that start with a package clause";
         return Err(Failure::of(
-            pravo_diag::Diagnostic::error("cue.package", format!("{text} matches no packages"))
-                .with_help(help),
+            pravo_diag::Diagnostic::error(
+                codes::CUE_PACKAGE,
+                format!("{text} matches no packages"),
+            )
+            .with_help(help),
         ));
     }
     Ok(found
@@ -264,7 +268,7 @@ fn collect_package_directories(
     while let Some((directory, is_foreign)) = open.pop() {
         if found.len() > MAXIMUM_DIRECTORIES {
             return Err(Failure::message(
-                "cue.package",
+                codes::CUE_PACKAGE,
                 format!("the pattern matches more than {MAXIMUM_DIRECTORIES} directories"),
             ));
         }

@@ -6,7 +6,7 @@ use pravo_cue::export::{schema_of, tree_of};
 use pravo_cue::program::without_asked;
 use pravo_cue::session::{Answer, LimitExceeded, Marks, Session, Turn, Want};
 use pravo_cue::{Node, Value};
-use pravo_diag::{Diagnostic, Severity, SourceMap};
+use pravo_diag::{Diagnostic, Severity, SourceMap, codes};
 
 use crate::exit::Failure;
 
@@ -41,9 +41,9 @@ fn incomplete_diagnostic(found: Unfinished) -> Diagnostic {
         spans,
     } = found;
     let code = if code == Code::Cycle {
-        "cue.cycle"
+        codes::CUE_CYCLE
     } else {
-        "cue.incomplete"
+        codes::CUE_INCOMPLETE
     };
     let summary = if path.is_empty() {
         message
@@ -144,12 +144,12 @@ impl Evaluated {
         // If an import has failed, all other errors are unreliable.
         let is_whole = wrong
             .iter()
-            .all(|diagnostic| diagnostic.code != "cue.import");
+            .all(|diagnostic| diagnostic.code != codes::CUE_IMPORT);
         if is_whole && self.run().is_ok() {
             wrong.extend(
                 self.wrong()
                     .into_iter()
-                    .filter(|diagnostic| diagnostic.code != "cue.source"),
+                    .filter(|diagnostic| diagnostic.code != codes::CUE_SOURCE),
             );
         }
         Failure::new(wrong.into_iter().map(told).collect(), self.sources)
@@ -320,7 +320,7 @@ impl Evaluated {
     /// Converts a problem in a tree to a failure.
     pub fn failure(&self, path: &str, problem: &Problem) -> Failure {
         let mut diagnostic = Diagnostic::error(
-            "cue.eval",
+            codes::CUE_EVAL,
             if path.is_empty() {
                 problem.message.clone()
             } else {

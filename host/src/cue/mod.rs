@@ -15,7 +15,7 @@ use std::sync::Arc;
 use pravo_cue::program::{self, LoadedPackage, Main, build_main};
 use pravo_cue::session::{Limits, Session};
 use pravo_cue::syntax::ast::{Declaration, Expression, File, Label};
-use pravo_diag::{Diagnostic, SourceMap};
+use pravo_diag::{Diagnostic, SourceMap, codes};
 pub use pravo_specification::load::MAXIMUM_BYTES;
 use pravo_specification::load::{Package, Reader, TagUsage, is_policy};
 use pravo_specification::{Options, Root};
@@ -346,7 +346,7 @@ impl program::Loader for Packages {
         let standard = pravo_specification::package::native(path).map(LoadedPackage::Standard);
         standard.ok_or_else(|| {
             Box::new(Diagnostic::error(
-                "cue.import",
+                codes::CUE_IMPORT,
                 format!("there is no package {path:?}"),
             ))
         })

@@ -4,11 +4,9 @@
 use std::collections::HashMap;
 
 use pravo_diag::Diagnostic;
+use pravo_model::provider::FAILED_LOGIN;
 
 use super::text::some_of;
-
-/// How a provider starts the detail of such an error. The rest of that line names the server.
-const FAILED_LOGIN: &str = "The login has failed for ";
 
 /// How many other resources the error names.
 const MOST_NAMED: usize = 3;

@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_engine::Provenance;
 use pravo_model::plan::{Drift, GraphCounts, PlanDocument, ResourceChange, Summary};
 use pravo_model::specification::Kind;
@@ -136,7 +136,12 @@ fn is_own_text(code: &str) -> bool {
     match topic {
         "apply" | "import" | "plan" => !["rejected", "warning"].contains(&kind),
         "arguments" | "engine" | "init" | "lock" | "move" | "state" | "tfstate" => true,
-        _ => ["provider.instance", "provider.older", "provisioner.skipped"].contains(&code),
+        _ => [
+            codes::PROVIDER_INSTANCE,
+            codes::PROVIDER_OLDER,
+            codes::PROVISIONER_SKIPPED,
+        ]
+        .contains(&code),
     }
 }
 

@@ -3,7 +3,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_diag::{Diagnostic, SourceMap, Span, codes};
 
 use super::text::some_of;
 
@@ -120,7 +120,7 @@ fn message(error: &Diagnostic, with_values: bool) -> String {
 
     // CUE quotes its values, but providers need not.
     let mut own = Vec::new();
-    if !error.code.starts_with("cue.") {
+    if !error.code.starts_with(codes::CUE_PREFIX) {
         own.extend(words(&error.path));
     }
     let text = [front, back].concat();
@@ -141,7 +141,7 @@ fn is_in_word(c: char) -> bool {
 /// Whether a diagnostic is an error, or a warning about the code. Other warnings are about objects,
 /// each of which has to be named.
 fn can_fold(diagnostic: &Diagnostic) -> bool {
-    let is_about_code = ["cue.", "specification."]
+    let is_about_code = [codes::CUE_PREFIX, codes::SPECIFICATION_PREFIX]
         .iter()
         .any(|area| diagnostic.code.starts_with(area));
     diagnostic.is_error() || is_about_code

@@ -3,13 +3,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use pravo_diag::Diagnostic;
-
-/// The code of a warning that comes from a provider's schema. Its summary starts with an address.
-const DEPRECATED: &str = "plan.deprecated";
-
-/// How the codes of the warnings that a provider returns end.
-const RETURNED: &str = ".warning";
+use pravo_diag::{Diagnostic, codes};
 
 /// How many places a folded warning names.
 const MOST_NAMED: usize = 50;
@@ -27,8 +21,8 @@ impl ProviderWarning {
     pub(crate) fn of(warning: &Diagnostic) -> Option<Self> {
         let (place, summary) = match warning.code.as_str() {
             _ if warning.is_error() => return None,
-            DEPRECATED => warning.summary.rsplit_once(": ")?,
-            code if code.ends_with(RETURNED) => (&*warning.path, &*warning.summary),
+            codes::PLAN_DEPRECATED => warning.summary.rsplit_once(": ")?,
+            code if code.ends_with(codes::WARNING_SUFFIX) => (&*warning.path, &*warning.summary),
             _ => return None,
         };
         Some(Self {
@@ -121,7 +115,10 @@ mod tests {
     #[test]
     fn deprecations_are_folded_without_their_addresses() {
         let all = ["a", r#"b."x: y""#].map(|address| {
-            Diagnostic::warning(DEPRECATED, format!("{address}: the type t is deprecated"))
+            Diagnostic::warning(
+                codes::PLAN_DEPRECATED,
+                format!("{address}: the type t is deprecated"),
+            )
         });
         assert_eq!(
             texts(&all),

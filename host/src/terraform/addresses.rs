@@ -8,6 +8,7 @@ use std::path::PathBuf;
 
 use clap::builder::ValueParser;
 use clap::{Arg, ArgMatches, Command, FromArgMatches as _, value_parser};
+use pravo_diag::codes;
 use pravo_workspace::{Address, Loader, addresses};
 
 use super::innermost;
@@ -19,7 +20,11 @@ use crate::exit::Failure;
 pub(crate) type AddressMeanings = BTreeMap<String, Address>;
 
 /// The codes of the errors about an address that names nothing.
-const UNKNOWN: [&str; 3] = ["plan.address", "state.address", "import.address"];
+const UNKNOWN: [&str; 3] = [
+    codes::PLAN_ADDRESS,
+    codes::STATE_ADDRESS,
+    codes::IMPORT_ADDRESS,
+];
 
 /// Changes a command so that its `Address` arguments are looked up in `meanings`, and are otherwise
 /// parsed in either spelling.

@@ -1,6 +1,6 @@
 //! `init`: selects the backend, installs providers and modules, and imports Terraform's state.
 
-use pravo_diag::{Diagnostic, Severity};
+use pravo_diag::{Diagnostic, Severity, codes};
 use pravo_workspace::Loader;
 use pravo_workspace::init::install_modules;
 use pravo_workspace::migration::BackendChange;
@@ -49,7 +49,7 @@ impl Init {
             return Ok(initialise_for_reading(startup, failure));
         }
 
-        let is_about_state = |error: &Diagnostic| error.code.split('.').next() == Some("state");
+        let is_about_state = |error: &Diagnostic| error.code.starts_with(codes::STATE_PREFIX);
         if let Err(failure) = &installed
             && failure.diagnostics.iter().any(is_about_state)
             && self.backend.is_some()
@@ -81,7 +81,7 @@ impl Init {
 }
 
 fn is_unsupported(error: &Diagnostic) -> bool {
-    error.code == "terraform.unsupported"
+    error.code == codes::TERRAFORM_UNSUPPORTED
 }
 
 /// Ends an `init` of code that pravo does not support, with the errors as warnings. Tools run

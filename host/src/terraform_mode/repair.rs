@@ -1,5 +1,6 @@
 //! `taint`, `untaint` and `force-unlock`.
 
+use pravo_diag::codes;
 use pravo_workspace::addresses;
 
 use super::{confirm, refusal, step};
@@ -86,7 +87,7 @@ impl Unlock {
 
         match status {
             Some(status) => Err(Failure::message(
-                "state.locked",
+                codes::STATE_LOCKED,
                 format!(
                     "the lock has the ID {:?}, and belongs to {}",
                     status.holder.origin.run, status.holder

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use pravo_sdk::diagnostics::FAILED_LOGIN;
 use pravo_sdk::{Diagnostic, DiagnosticExt, http};
 
 use crate::fields::conflict::{self, Conflict};
@@ -69,7 +70,7 @@ impl Error {
         // The host shows one of the errors that start with this line.
         let login = self
             .is_about_login()
-            .then(|| format!("The login has failed for {server}.\n"));
+            .then(|| format!("{FAILED_LOGIN}{server}.\n"));
         Diagnostic::error(
             format!("Cannot {verb} {object} on {server}"),
             format!("{}{self}\n{advice}", login.unwrap_or_default()).trim_end(),

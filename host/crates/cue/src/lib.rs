@@ -153,3 +153,8 @@ pub use compat::Ask;
 pub use graph::QuestionId;
 pub use intern::{Label, LabelKind, Text, is_identifier};
 pub use map::{Map, Set};
+
+/// The advice in the error for a variant that cannot be chosen because it contains a template.
+#[doc(hidden)]
+pub const TEMPLATE_IN_VARIANT_ADVICE: &str =
+    "move the template out of the variant, or give its inputs defaults";

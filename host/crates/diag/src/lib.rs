@@ -4,9 +4,12 @@
 //! Error codes are for users and tools; each crate has its own enums for control flow. This crate
 //! knows nothing about CUE or providers.
 //!
-//! No decision depends on the wording of a diagnostic. Code looks at its code, path and spans, and
-//! compares messages only to avoid printing one twice.
+//! No decision depends on the wording of a diagnostic. Code looks at its code, through the constants
+//! in `codes`, and at its path and spans. It compares messages only to avoid printing one twice, or
+//! with a constant that the message was built from.
 
+#[doc(hidden)]
+pub mod codes;
 mod diagnostic;
 mod nearest;
 mod paint;

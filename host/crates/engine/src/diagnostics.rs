@@ -1,6 +1,6 @@
 //! Turns the messages and failures of providers into diagnostics.
 
-use pravo_diag::{Diagnostic, Label, Severity};
+use pravo_diag::{Diagnostic, Label, Severity, codes};
 use pravo_model::front_end::Locator;
 use pravo_model::provider::{Called, FailureKind, ProviderDiagnostic, ProviderFailure};
 use pravo_model::{Address, Path, Value};
@@ -162,9 +162,15 @@ impl DiagnosticReporter {
             self.redact(&reported.summary)
         };
         let diagnostic = if reported.error {
-            Diagnostic::error(format!("{}.rejected", phase.name()), summary)
+            Diagnostic::error(
+                format!("{}{}", phase.name(), codes::REJECTED_SUFFIX),
+                summary,
+            )
         } else {
-            Diagnostic::warning(format!("{}.warning", phase.name()), summary)
+            Diagnostic::warning(
+                format!("{}{}", phase.name(), codes::WARNING_SUFFIX),
+                summary,
+            )
         };
         let about_import = phase == CallPhase::Import && reported.path.steps().is_empty();
         let path = if about_import {
@@ -197,7 +203,7 @@ impl DiagnosticReporter {
     /// The warning for using something that is deprecated.
     pub(crate) fn deprecated(&self, path: &Path, what: &str, reason: &str) -> Diagnostic {
         self.locate(
-            Diagnostic::warning("plan.deprecated", format!("{}: {what}", self.address))
+            Diagnostic::warning(codes::PLAN_DEPRECATED, format!("{}: {what}", self.address))
                 .with_detail(reason),
             path,
         )

@@ -6,7 +6,7 @@
 
 use std::cell::{Cell, RefCell};
 
-use pravo_diag::{Diagnostic, Span};
+use pravo_diag::{Diagnostic, Span, codes};
 
 use crate::failure::{Result, fail};
 use crate::value::Value;
@@ -127,7 +127,7 @@ impl Budget {
     }
 
     pub(crate) fn exceed<T>(&self, message: String) -> Result<T> {
-        self.stop("hcl.limit", message)
+        self.stop(codes::HCL_LIMIT, message)
     }
 
     pub(crate) fn stop<T>(&self, code: &'static str, message: String) -> Result<T> {
@@ -140,7 +140,7 @@ impl Budget {
     /// Stops at something that Terraform may be able to evaluate.
     pub(crate) fn refuse(&self, message: String) {
         self.stop.borrow_mut().get_or_insert_with(|| {
-            Diagnostic::error("hcl.unsupported", message).with_detail(
+            Diagnostic::error(codes::HCL_UNSUPPORTED, message).with_detail(
                 "`try` and `can` do not catch this, because a fallback could destroy objects.",
             )
         });
@@ -154,7 +154,7 @@ impl Budget {
         self.stop
             .borrow()
             .clone()
-            .unwrap_or_else(|| Diagnostic::error("hcl.limit", "the evaluation was stopped"))
+            .unwrap_or_else(|| Diagnostic::error(codes::HCL_LIMIT, "the evaluation was stopped"))
             .at(span, "")
     }
 

@@ -4,7 +4,7 @@
 use std::ops::Range;
 
 use pravo_cue::syntax::ast::{Declaration, File};
-use pravo_diag::nearest;
+use pravo_diag::{codes, nearest};
 use pravo_specification::package::package_name;
 
 use crate::analysis::{Context as _, is_in_word, parse_text};
@@ -13,11 +13,11 @@ use crate::diagnostics::Finding;
 
 /// The codes of errors that a misspelt name causes.
 const MISSPELT: [&str; 5] = [
-    "cue.eval",
-    "cue.incomplete",
-    "cue.reference",
+    codes::CUE_EVAL,
+    codes::CUE_INCOMPLETE,
+    codes::CUE_REFERENCE,
     "specification.input",
-    "specification.settings",
+    codes::SPECIFICATION_SETTINGS,
 ];
 
 /// The most names in one reference that are examined.
@@ -34,13 +34,13 @@ pub(crate) struct Fix {
 pub(crate) fn fixes(view: &View<'_>, finding: &Finding) -> Vec<Fix> {
     let code = finding.original.code.as_str();
     let mut fixes = Vec::new();
-    if code == "cue.syntax" {
+    if code == codes::CUE_SYNTAX {
         fixes.extend(missing_ampersand(&finding.content, finding.range.start));
     }
-    if code == "cue.reference" {
+    if code == codes::CUE_REFERENCE {
         fixes.extend(missing_import(view, finding.range.start));
     }
-    if code == "specification.self-reference" {
+    if code == codes::SPECIFICATION_SELF_REFERENCE {
         fixes.extend(quoted_label(&finding.content, finding.range.start));
     }
     if MISSPELT.contains(&code) {

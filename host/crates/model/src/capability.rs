@@ -49,6 +49,8 @@ mod terms;
 
 #[doc(hidden)]
 pub use advice::to_cue;
+#[doc(hidden)]
+pub use advice::{ALLOW_FIELD, suggests_permission};
 pub use allow::Allow;
 #[doc(hidden)]
 pub use aws::{AwsAccess, AwsScope};

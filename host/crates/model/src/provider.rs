@@ -30,6 +30,11 @@ pub use self::input_files::{FileQuery, InputFiles};
 pub use self::private::{Private, StoredIdentity};
 use crate::{Path, Value};
 
+/// How a bundled provider starts the detail of an error that every resource gets because the login
+/// has failed. The rest of that line names the server. pravo shows such errors only once.
+#[doc(hidden)]
+pub const FAILED_LOGIN: &str = "The login has failed for ";
+
 /// A diagnostic from a provider.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProviderDiagnostic {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use pravo_cue::program::{self, LoadedPackage};
 use pravo_cue::session::{Limits, Session, Want};
 use pravo_cue::{export, syntax};
-use pravo_diag::{Diagnostic, SourceMap, reason};
+use pravo_diag::{Diagnostic, SourceMap, codes, reason};
 use pravo_files::Environment;
 use pravo_registry::ContentHash;
 use pravo_registry::oci::{RepositoryName, Scheme, is_registry_host, is_tag};
@@ -283,7 +283,7 @@ impl program::Loader for StandardPackages {
     fn package(&mut self, path: &str, _: &mut SourceMap) -> Result<LoadedPackage, Box<Diagnostic>> {
         let missing = || {
             Box::new(Diagnostic::error(
-                "cue.import",
+                codes::CUE_IMPORT,
                 format!("there is no standard package {path:?}"),
             ))
         };

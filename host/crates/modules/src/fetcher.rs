@@ -6,7 +6,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_registry::{Cache, ContentHash};
 use pravo_specification::load::{ModuleArchive, ModuleStore, Release};
 use semver::Version;
@@ -185,7 +185,7 @@ fn moved(release: &Release, tag: &Tag<'_>, layers: &Layers, pin: ContentHash) ->
     let help = "a published version should never change, so ask its publisher why. To accept the \
                 new contents, remove the module from pravo.lock";
     Diagnostic::error(
-        "module.tampered",
+        codes::MODULE_TAMPERED,
         format!("the module {release} has changed since it was locked"),
     )
     .with_detail(detail)

@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_registry::{Cache, ContentHash, LockFile, lock};
 use pravo_specification::load::{MODULE_FILE, ModuleArchive, ModuleStore, Release};
 
@@ -68,8 +68,11 @@ impl Installed {
 impl ModuleStore for Installed {
     fn open(&self, release: &Release) -> Result<Arc<dyn ModuleArchive>, Diagnostic> {
         let needs_init = |problem: &str| {
-            Diagnostic::error("init.needed", format!("the module {release} {problem}"))
-                .with_help("run pravo init")
+            Diagnostic::error(
+                codes::INIT_NEEDED,
+                format!("the module {release} {problem}"),
+            )
+            .with_help("run pravo init")
         };
         let (digest, root) = self
             .pin(release)?
@@ -93,7 +96,7 @@ impl ModuleStore for Installed {
             "{} is unreadable, damaged or was tampered with.",
             path.display()
         );
-        Err(Diagnostic::error("module.tampered", summary)
+        Err(Diagnostic::error(codes::MODULE_TAMPERED, summary)
             .with_detail(detail)
             .with_help("run pravo init to fetch it again"))
     }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use chrono::{DateTime, Datelike as _, TimeDelta, Utc};
-use pravo_diag::{Diagnostic, reason};
+use pravo_diag::{Diagnostic, codes, reason};
 use pravo_files::Environment;
 use pravo_net::download::Client;
 use pravo_net::download::exchange::{Method, Request};
@@ -71,7 +71,7 @@ pub(crate) fn token(
             "cannot use the login for {host} in {}: {problem}",
             path.display()
         );
-        Diagnostic::error("module.login", summary).with_help(format!("run cue login {host}"))
+        Diagnostic::error(codes::MODULE_LOGIN, summary).with_help(format!("run cue login {host}"))
     };
     let text = match pravo_files::read_text(&path, MAX_BYTES) {
         Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {

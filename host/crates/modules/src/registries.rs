@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_files::Environment;
 use pravo_model::text::one_line;
 use pravo_net::download::exchange::StatusCode;
@@ -238,7 +238,7 @@ impl Tag<'_> {
 
 fn failed(action: &str, error: &oci::Error) -> Diagnostic {
     let (code, help) = match error {
-        oci::Error::Corrupt { .. } => ("module.tampered", error.help()),
+        oci::Error::Corrupt { .. } => (codes::MODULE_TAMPERED, error.help()),
         oci::Error::NotTls { .. } => (
             "module.registry",
             "if you trust the network, add +insecure to that registry in CUE_REGISTRY".to_owned(),
@@ -252,7 +252,7 @@ fn failed(action: &str, error: &oci::Error) -> Diagnostic {
             "if the registry uses TLS, add +secure to it in CUE_REGISTRY".to_owned(),
         ),
         oci::Error::Unauthorized { host, .. } => (
-            "module.login",
+            codes::MODULE_LOGIN,
             format!(
                 "check the module's path and your permissions, or log in with cue login {host} or \
                  docker login {host}"

@@ -1,7 +1,7 @@
 //! Makes `deps` list exactly the modules that have the imported packages, at versions that satisfy
 //! each other.
 
-use pravo_diag::{Diagnostic, Span};
+use pravo_diag::{Diagnostic, Span, codes};
 use pravo_specification::load::{
     Dependencies, Dependency, ImportPath, ModuleId, Reader, Release, Survey, default_major,
     release_of,
@@ -140,7 +140,7 @@ fn add_module_of(
         let newest = match fetcher.newest(path, |version| {
             import.version.is_none() || import.major() == Some(version.major)
         }) {
-            Err(error) if error.code == "module.login" => {
+            Err(error) if error.code == codes::MODULE_LOGIN => {
                 denied.get_or_insert(error);
                 continue;
             }
@@ -171,7 +171,7 @@ fn ambiguous(import: ImportPath<'_>, at: Span, one: &Release, other: &Release) -
         one.id(),
         other.id()
     );
-    Diagnostic::error("cue.import", summary)
+    Diagnostic::error(codes::CUE_IMPORT, summary)
         .at(at, "imported here")
         .with_help(help)
 }

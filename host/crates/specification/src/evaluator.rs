@@ -7,7 +7,7 @@ use std::sync::Arc;
 use pravo_cue::session::{Limits, Outcome, Question, Session, Want};
 use pravo_cue::syntax::ast::Expression;
 use pravo_cue::{Label, LabelKind, Map, Node, QuestionId, Set, program};
-use pravo_diag::{Diagnostic, FileId, SourceMap, Span};
+use pravo_diag::{Diagnostic, FileId, SourceMap, Span, codes};
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Segment};
 
@@ -61,7 +61,7 @@ impl program::Loader for Packages {
         match crate::package::native(path) {
             Some(standard) => Ok(program::LoadedPackage::Standard(standard)),
             None => Err(Box::new(Diagnostic::error(
-                "cue.import",
+                codes::CUE_IMPORT,
                 format!("there is no standard package {path:?}"),
             ))),
         }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use pravo_cue::syntax::ast::File;
 use pravo_cue::syntax::{Options as ParseOptions, Parsed, parse_file};
-use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_diag::{Diagnostic, SourceMap, Span, codes};
 
 use crate::evaluator::NO_SPAN;
 use crate::literals;
@@ -84,7 +84,7 @@ fn unknown_standard(path: &str, at: Span) -> Option<Diagnostic> {
         ),
     };
     let error = Diagnostic::error(
-        "cue.import",
+        codes::CUE_IMPORT,
         format!("there is no standard package {path:?}"),
     );
     Some(error.at(at, "imported here").with_help(help))

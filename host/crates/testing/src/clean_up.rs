@@ -8,7 +8,7 @@
 use std::collections::HashSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_engine::PROVISIONER_FAILED;
 use pravo_model::specification::Kind;
 use pravo_model::state::{Change, Record, StateStore as _, TransactionRecord};
@@ -256,7 +256,7 @@ async fn destroy(session: &TestSession, inputs: &StepInputs, retry_all: bool) ->
 
 /// Replaces the help for an interrupted create with advice that suits `pravo test`.
 fn with_own_advice(error: Diagnostic) -> Diagnostic {
-    if error.code == "state.uncertain" {
+    if error.code == codes::STATE_UNCERTAIN {
         error.with_help("delete it if it exists, then run pravo test --clean-up --retry-all")
     } else {
         error

@@ -8,6 +8,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use pravo_diag::codes;
 use pravo_model::plan::{Action, ResourceChange};
 use pravo_model::state::{InstanceRecord, Record, StateView};
 use pravo_workspace::{CheckedPlan, Error, Loader, Workspace};
@@ -145,7 +146,7 @@ impl TestDirectory {
             document
                 .warnings
                 .iter()
-                .any(|one| one.code == "plan.kept" && one.path == change.address.as_str())
+                .any(|one| one.code == codes::PLAN_KEPT && one.path == change.address.as_str())
         };
 
         for change in document

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::Address;
 use pravo_specification::test::{StepResult, TestFile, WrittenTest};
 use pravo_workspace::scratch::Access;
@@ -19,12 +19,12 @@ use crate::session::TestSession;
 /// The codes of errors that say that a step could not be tried. A test that expects a vague error
 /// must not pass because of one.
 const SETUP_ERRORS: [&str; 6] = [
-    "test.",
-    "init.",
-    "approvals.",
-    "mock.invalid",
-    "specification.provider",
-    "engine.interrupted",
+    codes::TEST_PREFIX,
+    codes::INIT_PREFIX,
+    codes::APPROVALS_PREFIX,
+    codes::MOCK_INVALID,
+    codes::SPECIFICATION_PROVIDER,
+    codes::ENGINE_INTERRUPTED,
 ];
 
 pub(crate) struct StepRun<'a> {
@@ -158,7 +158,7 @@ impl StepRun<'_> {
 
         // An error about a tag has a position unless the specification has no such tag.
         let is_unknown_tag =
-            |error: &Diagnostic| error.code == "cue.tag" && error.labels.is_empty();
+            |error: &Diagnostic| error.code == codes::CUE_TAG && error.labels.is_empty();
         let is_setup = |error: &Diagnostic| {
             is_unknown_tag(error) || SETUP_ERRORS.iter().any(|code| error.code.starts_with(code))
         };

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 use std::str::FromStr;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::specification::Kind;
 use pravo_terraform::address::{InstancePath, ModulePath, Target};
 use pravo_workspace::Loader;
@@ -59,7 +59,7 @@ pub(super) fn not_found(address: &str) -> Failure {
 }
 
 fn error(summary: String) -> Failure {
-    let error = Diagnostic::error("state.address", summary);
+    let error = Diagnostic::error(codes::STATE_ADDRESS, summary);
     Failure::of(error.with_help("terraform state list shows the addresses in the state"))
 }
 

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::schema::{ProviderSchema, ResourceSchema};
 use pravo_model::specification::Kind;
 use pravo_model::{Path, Type, Value, state};
@@ -111,7 +111,7 @@ impl<'a> ResourceTypes<'a> {
 
 fn no_schema(name: &str) -> Failure {
     let error = Diagnostic::error(
-        "init.needed",
+        codes::INIT_NEEDED,
         format!("the schema of {name} is not available"),
     );
     Failure::of(error.with_help("run terraform init"))

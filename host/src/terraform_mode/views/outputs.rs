@@ -1,6 +1,6 @@
 //! `output`, in its three formats.
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_engine::{StoredOutput, StoredOutputs};
 use pravo_model::json::encode_type;
 use pravo_model::{Type, Value};
@@ -42,7 +42,7 @@ pub(super) fn one(
 ) -> Result<String, Failure> {
     let Some(StoredOutput { value, ty, .. }) = outputs.0.get(name) else {
         let error = Diagnostic::error(
-            "specification.output",
+            codes::SPECIFICATION_OUTPUT,
             format!("the state has no output {name:?}"),
         );
         return Err(Failure::of(error.with_help(

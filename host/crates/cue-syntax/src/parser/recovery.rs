@@ -1,6 +1,6 @@
 //! Reports syntax errors and recovers from them.
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 
 use super::Parser;
 use crate::token::{Token, TokenKind};
@@ -89,7 +89,7 @@ impl<'a> Parser<'a> {
         errors
             .into_iter()
             .map(|(start, end, message, help)| {
-                Diagnostic::error("cue.syntax", message)
+                Diagnostic::error(codes::CUE_SYNTAX, message)
                     .at(self.span(start, end), "")
                     .with_help(help)
             })

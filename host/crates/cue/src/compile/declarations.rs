@@ -1,5 +1,7 @@
 //! Declares the names of fields, aliases and lets in their scopes.
 
+use pravo_diag::codes;
+
 use super::lowering::Lowering;
 use super::scopes::{Binding, Scope};
 use crate::intern::is_identifier;
@@ -144,7 +146,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 } else {
                     "remove it, or use it"
                 };
-                self.error("cue.unused", text, identifier.span, help);
+                self.error(codes::CUE_UNUSED, text, identifier.span, help);
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use pravo_diag::Span;
+use pravo_diag::{Span, codes};
 
 use super::lowering::{ImportTarget, Lowering, unparenthesised};
 use super::scopes::{Binding, Scope};
@@ -143,7 +143,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                     if matches!(error, literal::LiteralError::Fraction(_)) {
                         // The parser lets it pass: it can be laid out.
                         self.error(
-                            "cue.source",
+                            codes::CUE_SOURCE,
                             error.to_string(),
                             span,
                             "write it without the suffix, or with one that results in a whole \
@@ -289,7 +289,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         if is_constraint {
             let shown = format_expression(written, "", Format::default());
             let text = format!("invalid operand {shown}: '{operator}' requires a concrete value");
-            self.error("cue.source", text, written.span(), "");
+            self.error(codes::CUE_SOURCE, text, written.span(), "");
         }
         !is_constraint
     }

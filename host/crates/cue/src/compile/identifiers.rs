@@ -1,6 +1,6 @@
 //! Resolves identifiers: names in scope first, then predeclared ones.
 
-use pravo_diag::Span;
+use pravo_diag::{Span, codes};
 
 use super::lowering::{ImportTarget, Lowering};
 use super::scopes::Binding;
@@ -58,7 +58,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         }
         let help = self.advice(name);
         self.error(
-            "cue.reference",
+            codes::CUE_REFERENCE,
             format!("reference \"{name}\" not found"),
             span,
             &help,

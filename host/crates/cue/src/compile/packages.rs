@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_diag::{Diagnostic, SourceMap, Span, codes};
 
 use super::lowering::{ImportTarget, Lowering};
 use super::standalone::{PackageScope, embedding, fields};
@@ -272,7 +272,7 @@ impl Compiler<'_> {
             let cycle = self.loading.join(" imports ");
             self.diagnostics.push(
                 Diagnostic::error(
-                    "cue.import",
+                    codes::CUE_IMPORT,
                     format!("import cycle: {cycle} imports {path}"),
                 )
                 .at(span, "")

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use pravo_diag::Span;
+use pravo_diag::{Span, codes};
 
 use super::lowering::{Lowering, unparenthesised};
 use super::scopes::{Binding, Scope};
@@ -30,7 +30,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             let is_package = file.package().is_some_and(|package| package.name == *name);
             if !is_package && !self.used_imports.get(index).copied().unwrap_or(true) {
                 self.error(
-                    "cue.unused",
+                    codes::CUE_UNUSED,
                     format!("imported and not used: \"{name}\""),
                     *span,
                     "remove the import",

@@ -5,7 +5,7 @@
 //! without an error. Here their result is unknown instead, and its trace names the input, as it would
 //! name [skipped code](super::skipped).
 
-use pravo_diag::{Diagnostic, Span};
+use pravo_diag::{Diagnostic, Span, codes};
 
 use super::evaluator::Evaluator;
 use super::member_tests::MemberTests;
@@ -306,7 +306,7 @@ impl Evaluator {
         let tag = self.missing.tags.get(&input);
         if let Some((at, name)) = tag.and_then(|tag| self.missing.unset_tags.get(*tag)) {
             let summary = format!("the variable {name} is required, because it has no default");
-            let error = Diagnostic::error("cue.incomplete", summary).at(*at, "");
+            let error = Diagnostic::error(codes::CUE_INCOMPLETE, summary).at(*at, "");
             return error.with_path(paths::path(&self.graph, input));
         }
         let reason = Reason::Text("field is required but not present".into());

@@ -285,9 +285,7 @@ impl Evaluator {
         }
         if error.help.is_empty() {
             let remedy = match unfinished.obstacle {
-                Obstacle::Template => {
-                    "move the template out of the variant, or give its inputs defaults"
-                }
+                Obstacle::Template => crate::TEMPLATE_IN_VARIANT_ADVICE,
                 Obstacle::Cycle => "remove the cycle, for example by giving the field a default",
                 Obstacle::Value => "supply or correct the value",
             };

@@ -1,6 +1,6 @@
 //! Turns errors into diagnostics, with advice.
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 
 use super::blame;
 use super::reporter::Report;
@@ -17,7 +17,7 @@ impl Report<'_> {
     /// if it could reveal a sensitive value.
     pub(crate) fn diagnostic(&self, bottom: BottomId) -> Diagnostic {
         let Some(data) = self.graph.bottom_data(bottom) else {
-            return Diagnostic::error("cue.eval", "error");
+            return Diagnostic::error(codes::CUE_EVAL, "error");
         };
         if let Reason::Failed(diagnostic) = &data.reason {
             return (**diagnostic).clone();
@@ -26,18 +26,18 @@ impl Report<'_> {
         let is_custom =
             matches!(data.reason, Reason::Custom(_)) || !self.custom_messages(data).is_empty();
         let code = match data.code {
-            code if is_custom && code.is_final() => "cue.user",
-            ErrorCode::Incomplete if data.reason == Reason::Cycle => "cue.cycle",
+            code if is_custom && code.is_final() => codes::CUE_USER,
+            ErrorCode::Incomplete if data.reason == Reason::Cycle => codes::CUE_CYCLE,
             // Lowering has reported this already.
-            ErrorCode::Eval if matches!(data.reason, Reason::Compile) => "cue.source",
+            ErrorCode::Eval if matches!(data.reason, Reason::Compile) => codes::CUE_SOURCE,
             ErrorCode::Eval if matches!(data.reason, Reason::RequiredMissing(_)) => {
-                "cue.incomplete"
+                codes::CUE_INCOMPLETE
             }
-            ErrorCode::Eval => "cue.eval",
-            ErrorCode::User => "cue.user",
-            ErrorCode::Incomplete => "cue.incomplete",
-            ErrorCode::Cycle => "cue.cycle",
-            ErrorCode::Structural => "cue.structural-cycle",
+            ErrorCode::Eval => codes::CUE_EVAL,
+            ErrorCode::User => codes::CUE_USER,
+            ErrorCode::Incomplete => codes::CUE_INCOMPLETE,
+            ErrorCode::Cycle => codes::CUE_CYCLE,
+            ErrorCode::Structural => codes::CUE_STRUCTURAL_CYCLE,
         };
         if let Some(hidden) = self.redacted(code, data) {
             return hidden;
@@ -230,7 +230,7 @@ impl Report<'_> {
                         self.graph.node(node).kinds
                     );
                     out.push(
-                        Diagnostic::error("cue.eval", text)
+                        Diagnostic::error(codes::CUE_EVAL, text)
                             .with_path(paths::path(self.graph, node))
                             .at(spans::of_expr(self.graph, branch.expr), ""),
                     );

@@ -8,7 +8,7 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::Address;
 use pravo_model::provider::ProviderBinding;
 
@@ -126,7 +126,7 @@ impl<'a> DeletionProviders<'a> {
                 .map(|error| error.summary.as_str())
                 .collect();
             Diagnostic::error(
-                "provider.instance",
+                codes::PROVIDER_INSTANCE,
                 format!("the configuration of the provider instance {instance} is not known"),
             )
             .with_detail(reasons.join("\n"))

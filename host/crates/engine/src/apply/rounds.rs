@@ -5,7 +5,7 @@
 //! first plan, under the same policies and targets.
 
 use async_trait::async_trait;
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::Address;
 
 use super::request::{Applied, ApplyRun};
@@ -207,7 +207,7 @@ impl FurtherRounds<'_> {
             Err(failure) if failure.interrupted => Err(Failure {
                 interrupted: true,
                 ..Failure::of(Diagnostic::error(
-                    "engine.interrupted",
+                    codes::ENGINE_INTERRUPTED,
                     "interrupted while planning a further round",
                 ))
             }),

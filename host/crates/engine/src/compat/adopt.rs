@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use pravo_diag::{Diagnostic, SourceMap};
+use pravo_diag::{Diagnostic, SourceMap, codes};
 use pravo_model::Address;
 use pravo_model::provider::Providers;
 use pravo_model::specification::Kind;
@@ -75,7 +75,7 @@ pub async fn adopt(
             Fate::Imported(address) => adoption.adopted.push((foreign, address)),
             Fate::Unplaced => adoption.left.push(foreign),
             Fate::Present(address) => errors.push(Diagnostic::error(
-                "state.address",
+                codes::STATE_ADDRESS,
                 format!("{address} already has a record: {}", foreign.name),
             )),
             Fate::Refused(why) => errors.push(why),

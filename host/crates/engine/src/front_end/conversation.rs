@@ -7,7 +7,7 @@
 use std::collections::HashMap;
 use std::thread;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::front_end::{
     Batch, BlockRule, Conversation, Event, Expansion, Needs, ProjectOutputs, Relations,
     ReplaceTrigger,
@@ -264,7 +264,7 @@ pub(crate) fn read_output(
 ) -> Result<Output, Failure> {
     let missing = || {
         Err(vec![Diagnostic::error(
-            "specification.output",
+            codes::SPECIFICATION_OUTPUT,
             "this specification has no outputs",
         )])
     };

@@ -6,7 +6,7 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use pravo_diag::{Diagnostic, SourceMap};
+use pravo_diag::{Diagnostic, SourceMap, codes};
 use pravo_model::plan::Drift;
 
 use pravo_model::specification::{IgnoreChanges, Instance, Kind};
@@ -386,7 +386,7 @@ fn read_jobs(
                 );
                 report
                     .errors
-                    .push(Diagnostic::error("provider.instance", text));
+                    .push(Diagnostic::error(codes::PROVIDER_INSTANCE, text));
             }
         }
     }

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
+use pravo_diag::codes;
 use pravo_model::Address;
 
 use pravo_model::state::{StateView, TransactionId};
@@ -90,7 +91,7 @@ impl ExistingObjects {
         }
 
         let refusal = refusal(
-            "state.address",
+            codes::STATE_ADDRESS,
             foreign,
             &format!(
                 "{} already has a record for a different object",

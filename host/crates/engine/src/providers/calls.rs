@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::front_end::Remedy;
 use pravo_model::provider::{
     self, ApplyRequest, Called, InputFiles, MoveRequest, ObservedPlan, PlanRequest, Provider,
@@ -265,7 +265,7 @@ impl ProviderCalls<'_> {
                 object.schema_version
             );
             self.diagnostics.push(
-                Diagnostic::error("provider.older", text)
+                Diagnostic::error(codes::PROVIDER_OLDER, text)
                     .with_help("update $version to the newer provider and run pravo init"),
             );
             return Err(Failed);

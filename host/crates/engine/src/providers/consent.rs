@@ -4,7 +4,7 @@
 //! becomes an error unless the operator has allowed that kind of change for this run. That way,
 //! `--adopt` and `--force-conflicts` need nothing from the WIT world.
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::{Path, Value};
 use serde::{Deserialize, Serialize};
 
@@ -80,7 +80,7 @@ pub(crate) fn has_unknown_conflicts(subject: &Subject, planned: &Value) -> bool 
 
 /// Turns a provider's warning into an error about the whole resource.
 pub(crate) fn refusal(subject: &Subject, warning: Diagnostic) -> Diagnostic {
-    Diagnostic::error("plan.rejected", warning.summary)
+    Diagnostic::error(codes::PLAN_REJECTED, warning.summary)
         .with_detail(warning.detail)
         .with_path(subject.address().to_string())
 }

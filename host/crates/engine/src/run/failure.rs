@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 
-use pravo_diag::{Diagnostic, SourceMap};
+use pravo_diag::{Diagnostic, SourceMap, codes};
 use pravo_model::Address;
 use pravo_model::state::{StateError, StateErrorKind};
 
@@ -39,8 +39,10 @@ impl Failure {
 
     /// The failure for a run that the operator interrupted.
     pub fn interrupted() -> Self {
-        let diagnostic =
-            Diagnostic::error("engine.interrupted", "interrupted: nothing was changed");
+        let diagnostic = Diagnostic::error(
+            codes::ENGINE_INTERRUPTED,
+            "interrupted: nothing was changed",
+        );
         Self {
             interrupted: true,
             ..Self::of(diagnostic)
@@ -104,7 +106,7 @@ fn merge_denials(diagnostics: &mut Vec<Diagnostic>) {
 /// Converts an error from the state store into a diagnostic.
 pub fn state_diagnostic(error: &StateError) -> Diagnostic {
     let code = match error.kind {
-        StateErrorKind::Locked => "state.locked",
+        StateErrorKind::Locked => codes::STATE_LOCKED,
         StateErrorKind::Damaged => "state.damaged",
         StateErrorKind::Newer => "state.newer",
         StateErrorKind::System => "state.system",

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::Address;
 use pravo_model::front_end::provisioner::{Command, Provisioner};
 
 /// The code of the warning about a provisioner that does not run.
-pub const PROVISIONER_SKIPPED: &str = "provisioner.skipped";
+pub const PROVISIONER_SKIPPED: &str = codes::PROVISIONER_SKIPPED;
 
 /// The code of every error that a provisioner causes in a plan or an apply.
 pub const PROVISIONER_FAILED: &str = "provisioner.failed";

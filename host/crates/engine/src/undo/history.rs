@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::front_end::Conversation;
 use pravo_model::purged::is_purged;
 use pravo_model::state::{StateView, Status, TransactionId};
@@ -65,7 +65,7 @@ impl Undo {
                 "--exclude {unknown} matches no address in the state or in these transactions"
             );
             return Err(Failure::of(
-                Diagnostic::error("plan.address", summary)
+                Diagnostic::error(codes::PLAN_ADDRESS, summary)
                     .with_help("pravo state diff shows the addresses that have changed"),
             ));
         }

@@ -1,6 +1,6 @@
 //! `convert`, whose second argument is a type and not a value.
 
-use pravo_diag::Span;
+use pravo_diag::{Span, codes};
 
 use super::Run;
 use crate::syntax::{Call, Uses};
@@ -20,7 +20,7 @@ impl Run<'_> {
         let constraint = match Constraint::parse(ty, self.evaluator) {
             Ok(constraint) => constraint,
             // A default has stopped the evaluation, which `try` must not hide.
-            Err(error) if matches!(&*error.code, "hcl.limit" | "hcl.unsupported") => {
+            Err(error) if matches!(&*error.code, codes::HCL_LIMIT | codes::HCL_UNSUPPORTED) => {
                 self.budget().refuse(error.summary);
                 return Value::untyped();
             }

@@ -27,7 +27,7 @@ mod rewrite;
 mod spacing;
 mod tokens;
 
-use pravo_diag::{Diagnostic, FileId, Span};
+use pravo_diag::{Diagnostic, FileId, Span, codes};
 
 use crate::limits::SOURCE_BYTES;
 use crate::syntax;
@@ -43,7 +43,7 @@ pub fn format(file: FileId, text: &str) -> Result<String, Diagnostic> {
     let formatted = layout::write(&rewrite::apply(&body, &tokens)).ok_or_else(|| {
         let limit = SOURCE_BYTES >> 20;
         Diagnostic::error(
-            "hcl.limit",
+            codes::HCL_LIMIT,
             format!("the formatted file would be larger than {limit} MiB"),
         )
         .at(whole_file, "")

@@ -2,6 +2,8 @@
 
 use std::fmt::Write;
 
+use pravo_diag::codes;
+
 use super::arguments::{Arguments, invalid};
 use super::signature::{ANY, Extent, Function, Kind, STRING, function};
 use crate::failure::{Result, fail};
@@ -101,7 +103,7 @@ fn decode(a: &Arguments<'_>) -> Result<Value> {
     // Terraform overlooks a surplus closing bracket.
     match json::parse_until(text, Origin::File(a.span.file), &[']', '}']) {
         Ok(node) => decoded(&node, 0, a),
-        Err(error) if error.code == "hcl.limit" => a.budget().exceed(error.summary),
+        Err(error) if error.code == codes::HCL_LIMIT => a.budget().exceed(error.summary),
         Err(error) => Err(invalid(
             0,
             format!(

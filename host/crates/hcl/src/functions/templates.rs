@@ -3,7 +3,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 
 use super::arguments::{Arguments, invalid};
 use super::files;
@@ -26,7 +26,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
 /// A template that is too large or too deep to parse stops the evaluation, like any other limit.
 fn inside<T>(a: &Arguments<'_>, result: std::result::Result<T, Diagnostic>) -> Result<T> {
     result.or_else(|error| match error.code.as_str() {
-        "hcl.limit" => a.budget().exceed(error.summary),
+        codes::HCL_LIMIT => a.budget().exceed(error.summary),
         _ => Err(Failure {
             cause: Some(error.into()),
             ..Failure::new("the template has an error")

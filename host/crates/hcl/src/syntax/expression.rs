@@ -1,5 +1,7 @@
 //! Parses expressions of the native syntax.
 
+use pravo_diag::codes;
+
 use super::parser::{Parsed, Parser, leading_identifier, syntax_error};
 use super::{
     Call, Conditional, Expression, ExpressionKind, For, Item, Operator, Site, Step, StepKind,
@@ -157,7 +159,7 @@ impl Parser<'_> {
         let span = self.span_from(start);
         Number::read(text)
             .map_err(|failure| {
-                pravo_diag::Diagnostic::error("hcl.limit", failure.message).at(span, "")
+                pravo_diag::Diagnostic::error(codes::HCL_LIMIT, failure.message).at(span, "")
             })?
             .ok_or_else(|| syntax_error(span, "this number is malformed, or out of range"))
     }

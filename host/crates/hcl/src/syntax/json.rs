@@ -3,7 +3,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use pravo_diag::{Diagnostic, Span};
+use pravo_diag::{Diagnostic, Span, codes};
 
 use super::Expression;
 use super::parser::{Origin, Parsed, syntax_error, too_deep};
@@ -163,7 +163,7 @@ impl<'t> Reader<'t> {
             "null" => Value::null(Type::Dynamic),
             _ if is_number(word) => Number::parse(word)
                 .ok_or_else(|| Diagnostic {
-                    code: "hcl.limit".into(),
+                    code: codes::HCL_LIMIT.into(),
                     ..self.expected("a number that is in range")
                 })?
                 .into(),

@@ -4,7 +4,7 @@
 //! There is no separate lexer, because what a character means depends on whether it is in a
 //! template, and a line break on the brackets around it.
 
-use pravo_diag::{Diagnostic, FileId, Span};
+use pravo_diag::{Diagnostic, FileId, Span, codes};
 
 use crate::limits::{SOURCE_BYTES, SYNTAX_DEPTH, with_stack};
 use crate::value::{Name, normalized};
@@ -37,7 +37,7 @@ impl Origin {
     pub(super) fn check_size(self, text: &str) -> Parsed<()> {
         if text.len() > SOURCE_BYTES {
             return Err(Diagnostic::error(
-                "hcl.limit",
+                codes::HCL_LIMIT,
                 format!("the source is larger than {} MiB", SOURCE_BYTES >> 20),
             )
             .at(self.span(0, 0), ""));
@@ -52,7 +52,7 @@ pub(super) fn syntax_error(span: Span, message: impl Into<String>) -> Diagnostic
 
 pub(super) fn too_deep(span: Span) -> Diagnostic {
     Diagnostic::error(
-        "hcl.limit",
+        codes::HCL_LIMIT,
         format!("this is nested deeper than {SYNTAX_DEPTH} levels"),
     )
     .at(span, "")

@@ -16,6 +16,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use pravo_diag::codes;
 use pravo_model::{Address, Segment};
 use pravo_workspace::Error;
 use pravo_workspace::preview::{Declarations, Preview};
@@ -438,7 +439,7 @@ impl<'v> Rename<'v> {
 /// Names the field, but not the message, which may quote a secret.
 fn describe(error: &Error) -> String {
     match error.diagnostics.first() {
-        Some(first) if first.code == "cue.eval" && !first.path.is_empty() => {
+        Some(first) if first.code == codes::CUE_EVAL && !first.path.is_empty() => {
             format!("{} is not valid", first.path)
         }
         first => first.map(|first| first.summary.clone()).unwrap_or_default(),

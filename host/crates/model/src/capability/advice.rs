@@ -12,6 +12,20 @@ use super::{Denial, Grants, Host, Terms};
 /// Messages are cut off, and a part of a grant is of no use.
 const MAX_ADVICE: usize = 2500;
 
+/// The field of a provider instance that has its permissions.
+#[doc(hidden)]
+pub const ALLOW_FIELD: &str = "$allow";
+
+/// How a suggested list of reads starts. The provider's `needs` and `$allow` both have that field.
+const READS_FIELD: &str = "reads: [";
+
+/// Whether a message suggests a permission. A denial reaches pravo as a part of the provider's own
+/// error, so the names of the suggested fields are all that is left of it.
+#[doc(hidden)]
+pub fn suggests_permission(message: &str) -> bool {
+    message.contains(ALLOW_FIELD) || message.contains(READS_FIELD)
+}
+
 /// The text `$allow: net: […]` for these hosts, if it fits into a message.
 pub(super) fn whole_field(hosts: &BTreeSet<Host>) -> Option<String> {
     Some(format!("$allow: net: {}", to_cue(hosts))).filter(|text| text.len() <= MAX_ADVICE)
@@ -235,7 +249,7 @@ impl Denial {
                     .map(ToString::to_string)
                     .chain([rule.clone()]);
                 (
-                    "reads: [",
+                    READS_FIELD,
                     Some(format!("reads: {}", to_cue(&rules.collect::<Vec<_>>()))),
                 )
             }

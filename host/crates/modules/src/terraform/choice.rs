@@ -11,7 +11,7 @@ use std::fmt::Display;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_registry::terraform_modules::{LockedTree, LooseVersion};
 use tempfile::TempDir;
 
@@ -227,7 +227,7 @@ impl<'c> Choice<'c> {
                     "cannot use Terraform's copy of the module {}: {reason}",
                     self.call.key
                 );
-                Diagnostic::error("module.tampered", summary).with_help(format!(
+                Diagnostic::error(codes::MODULE_TAMPERED, summary).with_help(format!(
                     "delete {}, and run pravo init again",
                     chosen.top.display()
                 ))
@@ -353,7 +353,7 @@ fn differs(copy: &Mirrored, pin: &LockedTree) -> Diagnostic {
         "Terraform's copy of the module {} is not what pravo.lock pins",
         pin.name()
     );
-    Diagnostic::error("module.tampered", summary).with_help(format!(
+    Diagnostic::error(codes::MODULE_TAMPERED, summary).with_help(format!(
         "delete {}, and run terraform get and pravo init; if the module itself has changed, pravo \
          init --upgrade accepts that",
         copy.top.display()
@@ -386,7 +386,7 @@ fn matching(
             })
             .unwrap_or_default();
         Diagnostic::error(
-            "module.tampered",
+            codes::MODULE_TAMPERED,
             format!("the module {} has changed since it was locked", pin.name()),
         )
         .with_detail(format!(

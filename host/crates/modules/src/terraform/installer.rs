@@ -5,7 +5,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_files::Environment;
 use pravo_registry::terraform_modules::{LockedTree, LooseVersion, Stamps};
 use pravo_terraform::tree::{Download, Downloads, Request};
@@ -339,7 +339,7 @@ impl Installer {
         );
         let help = "to get the pinned files, delete that directory; to pin Terraform's, remove \
                     the module from pravo.lock; then run pravo init";
-        Diagnostic::error("module.tampered", summary)
+        Diagnostic::error(codes::MODULE_TAMPERED, summary)
             .with_detail(detail)
             .with_help(help)
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_files::Environment;
 use pravo_registry::terraform_modules::{LockedTree, Stamps};
 use pravo_registry::{ContentHash, LockFile};
@@ -63,7 +63,7 @@ impl Verifier {
 
     fn pins(&self) -> Result<&[LockedTree], Diagnostic> {
         let invalid = |error: pravo_registry::Error| {
-            Diagnostic::error("init.needed", error.to_string()).with_help(error.help())
+            Diagnostic::error(codes::INIT_NEEDED, error.to_string()).with_help(error.help())
         };
         let read = || {
             Ok(LockFile::read_file(&self.lock_path)
@@ -91,8 +91,11 @@ impl Verifier {
 
     fn verify(&self, call: &Call<'_>) -> Result<Download, Diagnostic> {
         let needs_init = |problem: &str| {
-            Diagnostic::error("init.needed", format!("the module {} {problem}", call.key))
-                .with_help("run pravo init")
+            Diagnostic::error(
+                codes::INIT_NEEDED,
+                format!("the module {} {problem}", call.key),
+            )
+            .with_help("run pravo init")
         };
         let pin = call
             .pin_in(self.pins()?)
@@ -125,7 +128,7 @@ impl Verifier {
                     "In {}, {difference}.",
                     location.written.join(call.key).display()
                 );
-                Diagnostic::error("module.tampered", summary)
+                Diagnostic::error(codes::MODULE_TAMPERED, summary)
                     .with_detail(detail)
                     .with_help("run pravo init to install it again")
             })?;
@@ -146,7 +149,7 @@ pub fn require_current(
         return Ok(());
     };
     let summary = format!("the pin of the module {key} is outdated");
-    Err(Diagnostic::error("init.needed", summary)
+    Err(Diagnostic::error(codes::INIT_NEEDED, summary)
         .with_detail(
             "Terraform would install another version, or init could not reach the source to check. \
              A plan could undo what colleagues have applied.",

@@ -1,6 +1,6 @@
 //! Advice for calls to the package `pravo.dev/cidr`.
 
-use pravo_diag::{Diagnostic, Span};
+use pravo_diag::{Diagnostic, Span, codes};
 
 use super::outline::SourceIndex;
 
@@ -14,7 +14,7 @@ const HIDDEN: &str = "a field or variable named cidr hides the package; rename i
 pub(super) fn call(error: &Diagnostic, at: Span, outline: &SourceIndex<'_>) -> Option<String> {
     if outline.text(at) == "\"pravo.dev/cidr\"" {
         let calls = |function: &&str| outline.file(at).contains(&format!("cidr.{function}("));
-        return (error.code != "cue.import" && FUNCTIONS.iter().any(calls))
+        return (error.code != codes::CUE_IMPORT && FUNCTIONS.iter().any(calls))
             .then(|| HIDDEN.to_owned());
     }
 
@@ -29,7 +29,7 @@ pub(super) fn call(error: &Diagnostic, at: Span, outline: &SourceIndex<'_>) -> O
 
     let help = match function {
         _ if !FUNCTIONS.contains(&function) => return None,
-        _ if error.code == "cue.reference" => "add import \"pravo.dev/cidr\"",
+        _ if error.code == codes::CUE_REFERENCE => "add import \"pravo.dev/cidr\"",
         // The errors of the functions themselves point to the whole call or to an argument.
         _ if outline.text(at).ends_with(function) => HIDDEN,
         "Subnets" if is_variadic() => {

@@ -1,13 +1,13 @@
 //! Keeps credentials out of evaluation errors. Many have no mark, so their names have to tell.
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_secrets::classifier::{
     carries_credentials, has_password, is_connection_string, may_be_secret, names_write_only,
 };
 
 /// Whether an error may quote a write-only value, or a credential of a provider or a state.
 pub(crate) fn is_about_credential(error: &Diagnostic) -> bool {
-    if error.code != "cue.eval" {
+    if error.code != codes::CUE_EVAL {
         return false;
     }
 

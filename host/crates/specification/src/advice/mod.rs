@@ -24,7 +24,7 @@ mod yaml;
 
 use std::collections::BTreeSet;
 
-use pravo_diag::{Diagnostic, Label, SourceMap, Span};
+use pravo_diag::{Diagnostic, Label, SourceMap, Span, codes};
 
 pub(crate) use ineffective::misspelt_guards;
 pub(crate) use instances::instance_warnings;
@@ -45,9 +45,9 @@ const MOST_PLACES: usize = 4;
 
 /// The error codes for values that are not concrete.
 const INCOMPLETE: [&str; 3] = [
-    "cue.incomplete",
-    "specification.value",
-    "specification.settings",
+    codes::CUE_INCOMPLETE,
+    codes::SPECIFICATION_VALUE,
+    codes::SPECIFICATION_SETTINGS,
 ];
 
 /// Adds a hint about what the author probably meant to each evaluation error, merges errors that
@@ -135,13 +135,15 @@ fn help(error: &Diagnostic, outline: &SourceIndex<'_>) -> Option<String> {
     }
 
     match error.code.as_str() {
-        "cue.reference" => outline
+        codes::CUE_REFERENCE => outline
             .site(at)
             .and_then(|site| references::undeclared(&site, outline))
             .or_else(|| hcl::name(outline.rest(at))),
-        "cue.unused" => references::unused_provider(at, outline),
-        "cue.cycle" | "cue.structural-cycle" => references::hidden(&outline.site(at)?, outline),
-        "cue.eval" => match outline.field_at(at) {
+        codes::CUE_UNUSED => references::unused_provider(at, outline),
+        codes::CUE_CYCLE | codes::CUE_STRUCTURAL_CYCLE => {
+            references::hidden(&outline.site(at)?, outline)
+        }
+        codes::CUE_EVAL => match outline.field_at(at) {
             Some(_) if error.path.contains(".$lifecycle.") => None,
             Some(field) => match hcl::meta_argument(&field.name) {
                 Some(help) if error.help.is_empty() && outline.has_providers() => {
@@ -174,7 +176,8 @@ fn hidden_or_unset_field(
     }
 
     // A template rules out its variant even if every use sets the field.
-    let can_be_set = outline.has_providers() && !error.help.contains("out of the variant");
+    let can_be_set =
+        outline.has_providers() && !error.help.contains(pravo_cue::TEMPLATE_IN_VARIANT_ADVICE);
     if can_be_set {
         values::unset(&site, outline)
     } else {
@@ -209,7 +212,7 @@ fn block_form(error: &Diagnostic, outline: &SourceIndex<'_>) -> Option<Diagnosti
         .path
         .rsplit('.')
         .next()
-        .filter(|name| error.code == "cue.eval" && !name.ends_with(']'))?;
+        .filter(|name| error.code == codes::CUE_EVAL && !name.ends_with(']'))?;
     let (declared, written): (Vec<Span>, Vec<Span>) = error
         .labels
         .iter()
@@ -261,7 +264,7 @@ fn block_form(error: &Diagnostic, outline: &SourceIndex<'_>) -> Option<Diagnosti
 
     Some(
         Diagnostic::error(
-            "cue.eval",
+            codes::CUE_EVAL,
             format!("{}: the provider expects {expected}", error.path),
         )
         .with_path(&error.path)
@@ -319,7 +322,7 @@ fn untyped_tag(error: &Diagnostic, outline: &SourceIndex<'_>) -> Option<String> 
         .map(|label| label.span)
         .partition(|span| outline.is_tag(*span));
     let tag = *tags.first()?;
-    let is_rejected_string = error.code == "cue.eval" && outline.text(tag).starts_with('"');
+    let is_rejected_string = error.code == codes::CUE_EVAL && outline.text(tag).starts_with('"');
     if !is_rejected_string {
         return None;
     }
@@ -452,7 +455,7 @@ fn unset_tags<'o>(at: Span, outline: &'o SourceIndex<'_>) -> BTreeSet<&'o str> {
 
 /// Returns the resource's path if the error rejects an attribute that the provider itself declares.
 fn refused_attribute_of<'e>(error: &'e Diagnostic, outline: &SourceIndex<'_>) -> Option<&'e str> {
-    if error.code != "cue.eval" {
+    if error.code != codes::CUE_EVAL {
         return None;
     }
     let (resource, attribute) = error.path.rsplit_once('.')?;
@@ -485,7 +488,7 @@ fn closed_definition(error: &Diagnostic, outline: &SourceIndex<'_>) -> Option<Di
     let help =
         format!("end {name} with `...`, or base it on the resource type: `{name}: TYPE & {{…}}`");
     Some(
-        Diagnostic::error("cue.eval", summary)
+        Diagnostic::error(codes::CUE_EVAL, summary)
             .with_path(resource)
             .at(definition, "")
             .with_help(help),

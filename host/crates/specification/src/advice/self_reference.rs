@@ -2,7 +2,7 @@
 //! itself.
 
 use pravo_cue::syntax::ast::{BinaryOperator, Declaration, Expression, Field, File};
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 
 use super::hides_outer_field;
 use super::site::{NameBinding, SourceSite};
@@ -126,7 +126,7 @@ fn warning(files: &[File], field: &Field, reference: &Expression) -> Option<Diag
     let summary =
         format!("{name} refers to itself, so it does not get the value of the outer {name}");
     Some(
-        Diagnostic::warning("specification.self-reference", summary)
+        Diagnostic::warning(codes::SPECIFICATION_SELF_REFERENCE, summary)
             .at(field.label.span(), "")
             .with_help(help),
     )

@@ -4,7 +4,7 @@
 use std::cell::OnceCell;
 
 use pravo_cue::data::{self, Format};
-use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_diag::{Diagnostic, SourceMap, Span, codes};
 
 use super::outline::{SourceIndex, words};
 use crate::load::{Encoding, decode_error_span};
@@ -33,7 +33,7 @@ impl<'s> BrokenFiles<'s> {
     ) -> Option<Diagnostic> {
         let decodes = |word: &str| word.starts_with("Unmarshal") || word.starts_with("Validate");
         error.labels.iter().find(|label| {
-            error.code == "cue.eval" && words(outline.text(label.span)).any(decodes)
+            error.code == codes::CUE_EVAL && words(outline.text(label.span)).any(decodes)
         })?;
         let (_, at) = self
             .errors

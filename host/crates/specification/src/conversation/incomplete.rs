@@ -9,7 +9,7 @@ use std::fmt::Display;
 
 use pravo_cue::Set;
 use pravo_cue::session::{FailureId, Session};
-use pravo_diag::{Diagnostic, Severity, Span};
+use pravo_diag::{Diagnostic, Severity, Span, codes};
 
 use crate::nodes;
 
@@ -62,7 +62,10 @@ impl IncompleteCode {
         session: &Session,
         errors: &[Diagnostic],
     ) -> Vec<Diagnostic> {
-        if errors.iter().all(|error| error.code != "cue.incomplete") {
+        if errors
+            .iter()
+            .all(|error| error.code != codes::CUE_INCOMPLETE)
+        {
             return Vec::new();
         }
         let mut reported: Set<_> = errors.iter().map(position).collect();

@@ -5,7 +5,7 @@
 
 use std::collections::HashMap;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::{Address, Segment};
 
 use super::lookup;
@@ -48,5 +48,5 @@ pub(super) fn in_missing_field(evaluator: &RootEvaluator, address: &Address) -> 
     };
     let field = session.required_field(parent, name)?;
     let summary = format!("{}: field is required but not present", session.path(field));
-    Some(Diagnostic::error("cue.incomplete", summary).at_known(evaluator.span(field)))
+    Some(Diagnostic::error(codes::CUE_INCOMPLETE, summary).at_known(evaluator.span(field)))
 }

@@ -4,7 +4,7 @@
 use pravo_cue::program::Presence;
 use pravo_cue::session::{FailureId, Session, Shape};
 use pravo_cue::{Node, Set};
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 
 use crate::nodes;
 
@@ -44,7 +44,7 @@ impl MissingInputs {
         }
         found.extend(session.required_tags().into_iter().map(|(at, name)| {
             Diagnostic::warning(
-                "cue.tag",
+                codes::CUE_TAG,
                 format!("the variable {name} has no value and no default"),
             )
             .at(at, "")

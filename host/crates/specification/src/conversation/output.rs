@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use pravo_cue::session::{Place, QuestionSet, Session, Shape, Want};
 use pravo_cue::{Node, Set, Value as CueValue};
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::specification::{Kind, Output};
 use pravo_model::{Address, Name, Path, PathStep, Segment, Value};
 
@@ -177,8 +177,11 @@ pub(super) fn read(
 
     let missing = |help: String| {
         vec![
-            Diagnostic::error("specification.output", format!("there is no field {path}"))
-                .with_help(help),
+            Diagnostic::error(
+                codes::SPECIFICATION_OUTPUT,
+                format!("there is no field {path}"),
+            )
+            .with_help(help),
         ]
     };
     let (node, rest) = match find_output(evaluator, &segments) {
@@ -425,7 +428,7 @@ fn parse_path(path: Option<&str>) -> Result<Vec<Segment>, Vec<Diagnostic>> {
         None => Ok(Vec::new()),
         Some(Ok(address)) => Ok(address.segments()),
         Some(Err(error)) => Err(vec![Diagnostic::error(
-            "specification.output",
+            codes::SPECIFICATION_OUTPUT,
             error.to_string(),
         )]),
     }

@@ -5,7 +5,7 @@
 
 use pravo_cue::session::{Answer, Marks, Question, QuestionSet, Session};
 use pravo_cue::{Map, Node, QuestionId, Set, Value as CueValue};
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::front_end::Event;
 use pravo_model::provider::ProviderBinding;
 use pravo_model::specification::{self as model, CallSite, QuestionKind};
@@ -413,7 +413,7 @@ fn translate_answer(
             qualified(&resource.address, &path)
         );
         let help = "sets are unordered, so configure an attribute that distinguishes the elements";
-        Diagnostic::error("specification.value", summary)
+        Diagnostic::error(codes::SPECIFICATION_VALUE, summary)
             .at(resource.span, "")
             .with_help(help)
     })

@@ -5,7 +5,7 @@ use std::fmt::Display;
 
 use pravo_cue::session::{FailureId, NodeSet, QuestionSet, Session};
 use pravo_cue::{Node, Set};
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::Path;
 use pravo_model::schema::Block;
 
@@ -134,7 +134,7 @@ fn explain(evaluator: &RootEvaluator, path: &str, node: Node, defect: Defect) ->
         }
     };
     vec![
-        Diagnostic::error("specification.value", format!("{path}: {what}"))
+        Diagnostic::error(codes::SPECIFICATION_VALUE, format!("{path}: {what}"))
             .with_path(path)
             .with_help(help)
             .at_known(evaluator.span(node)),

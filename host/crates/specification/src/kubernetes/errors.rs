@@ -2,7 +2,7 @@
 //! applies patches.
 
 use pravo_cue::Node;
-use pravo_diag::{Diagnostic, Label, Span, nearest};
+use pravo_diag::{Diagnostic, Label, Span, codes, nearest};
 use pravo_model::{Address, Segment};
 
 use super::BundlePositions;
@@ -40,7 +40,7 @@ pub(crate) fn explain_if_in_bundle(error: &mut Diagnostic, evaluator: &RootEvalu
         segments,
         nodes,
     };
-    if error.code.starts_with("cue.") {
+    if error.code.starts_with(codes::CUE_PREFIX) {
         explainer.missing_object(error);
         explainer.wrong_manifest(error);
     }
@@ -145,7 +145,7 @@ impl BundleErrorExplainer<'_> {
             message: String::new(),
         }));
 
-        if error.help.is_empty() && error.code == "cue.eval" && error.labels.len() > 1 {
+        if error.help.is_empty() && error.code == codes::CUE_EVAL && error.labels.len() > 1 {
             "to override a value of the YAML, set it in the bundle's patch"
                 .clone_into(&mut error.help);
         }

@@ -7,7 +7,7 @@ use pravo_cue::Value;
 use pravo_cue::session::quote;
 use pravo_cue::syntax::ast::{Expression, File, UnaryOperator};
 use pravo_cue::syntax::literal::{self, Text};
-use pravo_diag::{Diagnostic, SourceMap};
+use pravo_diag::{Diagnostic, SourceMap, codes};
 use pravo_model::{Address, Segment};
 
 use crate::evaluator::RootEvaluator;
@@ -104,7 +104,7 @@ pub(crate) fn hide_if_in_secret(
     evaluator: &RootEvaluator,
     sources: &mut SourceMap,
 ) {
-    if !matches!(error.code.as_str(), "cue.eval" | "cue.user")
+    if !matches!(error.code.as_str(), codes::CUE_EVAL | codes::CUE_USER)
         || !is_in_secret(&error.path, evaluator)
     {
         return;
@@ -152,7 +152,7 @@ fn is_in_secret(path: &str, evaluator: &RootEvaluator) -> bool {
 
 /// Hides the reason of an evaluation error that quotes a concealed value.
 pub(crate) fn hide_if_quoting_secret(error: &mut Diagnostic, sources: &SourceMap) {
-    if !error.code.starts_with("cue.") {
+    if !error.code.starts_with(codes::CUE_PREFIX) {
         return;
     }
     let reason = error

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use pravo_cue::syntax;
 use pravo_cue::syntax::ast::{Declaration, File};
-use pravo_diag::{Diagnostic, FileId};
+use pravo_diag::{Diagnostic, FileId, codes};
 use pravo_files::{decode_text, read_text};
 
 use super::{Encoding, MAXIMUM_BYTES, Read, Reader, unreadable};
@@ -44,7 +44,7 @@ impl Reader {
                 "{} has no package clause, so it would be left out of the package {package}",
                 path.display()
             );
-            Diagnostic::error("cue.package", summary).with_help(format!(
+            Diagnostic::error(codes::CUE_PACKAGE, summary).with_help(format!(
                 "start it with `package {package}`, or with `@ignore()` to leave it out"
             ))
         };
@@ -203,7 +203,7 @@ pub(super) fn one_package(files: &[File], wanted: Option<&str>) -> Read<Option<S
             );
             let help = "all files in a root must have the same package clause";
             Err(vec![
-                Diagnostic::error("cue.package", summary)
+                Diagnostic::error(codes::CUE_PACKAGE, summary)
                     .at(other.span, "")
                     .at(first.span, "the other")
                     .with_help(help),

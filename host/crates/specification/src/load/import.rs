@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use pravo_cue::syntax::ast::File;
-use pravo_diag::{Diagnostic, Span};
+use pravo_diag::{Diagnostic, Span, codes};
 
 use super::dependencies::{PackageSupplier, candidates};
 use super::language::check_language;
@@ -136,7 +136,7 @@ impl Reader {
                     import.path, one.release, other.release
                 );
                 Err(imported_here(vec![
-                    Diagnostic::error("cue.import", summary)
+                    Diagnostic::error(codes::CUE_IMPORT, summary)
                         .with_help("remove one of them from deps, or change its version"),
                 ]))
             }
@@ -307,7 +307,7 @@ fn not_found(import_path: &str, why: &str, at: Span, is_in_module: bool) -> Vec<
     };
     vec![
         Diagnostic::error(
-            "cue.import",
+            codes::CUE_IMPORT,
             format!("cannot find package {import_path:?}: {why}"),
         )
         .at(at, "imported here")

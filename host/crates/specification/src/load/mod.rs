@@ -44,7 +44,7 @@ use std::sync::Arc;
 
 use pravo_cue::syntax::ast::File;
 use pravo_cue::syntax::{self, LanguageVersion, Options};
-use pravo_diag::{Diagnostic, SourceMap, reason};
+use pravo_diag::{Diagnostic, SourceMap, codes, reason};
 use pravo_files::Scope;
 use pravo_model::specification::Input;
 
@@ -350,7 +350,7 @@ impl Reader {
                         package clause, or use -C to specify another directory";
             let summary = format!("there are no .cue files in {}", directory.display());
             return Err(vec![
-                Diagnostic::error("specification.empty", summary).with_help(help),
+                Diagnostic::error(codes::SPECIFICATION_EMPTY, summary).with_help(help),
             ]);
         }
         Ok(Package {
@@ -405,7 +405,7 @@ impl Reader {
             let help = "specify a directory that contains .cue files, or list the files";
             vec![
                 Diagnostic::error(
-                    "cue.package",
+                    codes::CUE_PACKAGE,
                     format!(
                         "cannot find the package {}: {}",
                         directory.display(),
@@ -428,7 +428,7 @@ impl Reader {
                 directory.display()
             );
             return Err(vec![
-                Diagnostic::error("specification.empty", summary).with_help(help),
+                Diagnostic::error(codes::SPECIFICATION_EMPTY, summary).with_help(help),
             ]);
         }
 
@@ -498,7 +498,7 @@ impl Reader {
                 .leading_attributes()
                 .find(|attribute| matches!(attribute.name(), "if" | "ignore"));
             let error = Diagnostic::error(
-                "specification.empty",
+                codes::SPECIFICATION_EMPTY,
                 "all of the listed files are excluded by their @if or @ignore attributes",
             )
             .with_help(help);
@@ -516,7 +516,7 @@ impl Reader {
                 first.name, other.name
             );
             return Err(vec![
-                Diagnostic::error("cue.package", summary)
+                Diagnostic::error(codes::CUE_PACKAGE, summary)
                     .at(other.span, "")
                     .at(first.span, "the other"),
             ]);

@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
+use pravo_diag::codes;
+
 use super::{Package, Read, Reader, TagDefaults};
 
 impl Reader {
@@ -31,7 +33,7 @@ impl Reader {
         package.or_else(|errors| {
             let is_empty = errors
                 .iter()
-                .all(|error| error.code == "specification.empty");
+                .all(|error| error.code == codes::SPECIFICATION_EMPTY);
             if !is_empty || self.injector.left_out.is_empty() {
                 return Err(errors);
             }

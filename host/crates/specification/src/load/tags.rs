@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use pravo_cue::session::quote;
 use pravo_cue::syntax::ast::{Attribute, Comments, Expression, Field, File};
 use pravo_cue::syntax::{self, Around};
-use pravo_diag::{Diagnostic, Source, SourceMap, Span};
+use pravo_diag::{Diagnostic, Source, SourceMap, Span, codes};
 use pravo_secrets::SENSITIVE;
 
 use super::condition::parse_condition;
@@ -135,14 +135,14 @@ impl TagUsage {
                 let help = suggestion(name, self.known.iter().map(String::as_str));
                 errors.push(
                     Diagnostic::error(
-                        "cue.tag",
+                        codes::CUE_TAG,
                         format!("no field has @tag({name}), and no file has @if({name})"),
                     )
                     .with_help(help),
                 );
             } else if value.is_none() {
                 errors.push(
-                    Diagnostic::error("cue.tag", format!("the variable {name} needs a value"))
+                    Diagnostic::error(codes::CUE_TAG, format!("the variable {name} needs a value"))
                         .with_help(format!("set it with -t {name}=VALUE")),
                 );
             }
@@ -213,7 +213,7 @@ impl TagInjector {
                 let help = "a condition consists of tag names, !, &&, || and parentheses: \
                             @if(prod && !test)";
                 let error = Diagnostic::error(
-                    "cue.tag",
+                    codes::CUE_TAG,
                     format!("{} is not a valid condition", attribute.text),
                 )
                 .at(attribute.span, "");
@@ -258,8 +258,10 @@ impl TagInjector {
         for attribute in tags {
             if let Some(place) = refused(around) {
                 let help = "put @tag on a regular field outside of them, and refer to that field";
-                let error =
-                    Diagnostic::error("cue.tag", format!("@tag is not allowed within {place}"));
+                let error = Diagnostic::error(
+                    codes::CUE_TAG,
+                    format!("@tag is not allowed within {place}"),
+                );
                 self.errors
                     .push(error.at(attribute.span, "").with_help(help));
                 continue;
@@ -360,7 +362,7 @@ fn invalid_value(
         "the variable {} expects a value of type {}, not {shown}",
         request.name, request.kind
     );
-    Diagnostic::error("cue.tag", summary)
+    Diagnostic::error(codes::CUE_TAG, summary)
         .at(attribute.span, "the variable")
         .with_help("change -t or the type in @tag")
 }

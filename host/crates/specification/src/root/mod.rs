@@ -15,7 +15,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use pravo_cue::session::Limits;
 use pravo_cue::syntax::any_version;
-use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_diag::{Diagnostic, SourceMap, Span, codes};
 use pravo_model::capability::InstanceAllow;
 use pravo_model::front_end::{Conversation, Purpose};
 use pravo_model::provider::ProviderFailure;
@@ -374,7 +374,7 @@ impl Root {
                     ),
                     Err(failure) => {
                         errors.push(
-                            Diagnostic::error("specification.provider", failure.message)
+                            Diagnostic::error(codes::SPECIFICATION_PROVIDER, failure.message)
                                 .at(*at, "")
                                 .with_detail(failure.detail),
                         );

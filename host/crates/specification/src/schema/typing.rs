@@ -5,7 +5,7 @@
 //! it.
 
 use pravo_cue::Node;
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting};
 use pravo_model::{Address, Entries, Name, Path, PathStep, Type, Value};
 
@@ -45,7 +45,7 @@ impl Mismatch {
             "{path}: the provider expects {}, found {}",
             self.expected, self.found
         );
-        Diagnostic::error("specification.value", summary)
+        Diagnostic::error(codes::SPECIFICATION_VALUE, summary)
             .with_path(path)
             .at_known(evaluator.value_span(self.node))
     }

@@ -1,7 +1,7 @@
 //! Evaluates the top-level fields that are needed before any provider can be asked.
 
 use pravo_cue::session::{Place, Session, Want};
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::Path;
 
 use super::PUBLISH;
@@ -67,7 +67,7 @@ fn set_too_late(evaluator: &mut RootEvaluator, name: &str) -> Option<Diagnostic>
             "{name} is needed before any provider runs, but it depends on {}",
             evaluator.describe_question(question)
         );
-        let error = Diagnostic::error("specification.settings", summary).at(at, "");
+        let error = Diagnostic::error(codes::SPECIFICATION_SETTINGS, summary).at(at, "");
         Some(error.with_help("decide this with a variable or an embedded file instead"))
     })
 }

@@ -1,7 +1,7 @@
 //! Reads settings of the basic kinds, and reports errors at their paths.
 
 use pravo_cue::Node;
-use pravo_diag::{Diagnostic, Span};
+use pravo_diag::{Diagnostic, Span, codes};
 
 use crate::evaluator::RootEvaluator;
 use crate::names::suggestion;
@@ -37,7 +37,7 @@ impl SettingsReader<'_> {
 
     fn report(&mut self, span: Option<Span>, path: &[&str], summary: String, help: String) {
         self.errors.push(
-            Diagnostic::error("specification.settings", summary)
+            Diagnostic::error(codes::SPECIFICATION_SETTINGS, summary)
                 .with_path(name(path))
                 .with_help(help)
                 .at_known(span),

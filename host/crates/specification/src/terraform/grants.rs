@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_terraform::config::BUILTIN_PROVIDER;
 use pravo_terraform::mount::Slot;
 
@@ -69,7 +69,7 @@ impl Grants {
         for (name, literal) in written {
             let slot = grantees.get(&name).ok_or_else(|| {
                 Diagnostic::error(
-                    "specification.provider",
+                    codes::SPECIFICATION_PROVIDER,
                     format!("the .tf files have no provider {name}"),
                 )
                 .at(literal.span, "")
@@ -132,7 +132,7 @@ impl Project {
                     entry.name
                 );
                 Some(
-                    Diagnostic::warning("specification.inherited_credential", summary)
+                    Diagnostic::warning(codes::SPECIFICATION_INHERITED_CREDENTIAL, summary)
                         .at(entry.with_credential()?.span, "")
                         .with_help(format!(
                             "name the credential of its account in an entry of its own: \

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_terraform::config::{BUILTIN_PROVIDER, ProviderName, RequiredProvider};
 use pravo_terraform::mount::Slot;
 use pravo_terraform::tree::Tree;
@@ -211,7 +211,7 @@ impl Project {
             packages.get(name).ok_or_else(|| {
                 let help = suggestion(name, packages.keys().map(String::as_str));
                 Diagnostic::error(
-                    "specification.provider",
+                    codes::SPECIFICATION_PROVIDER,
                     format!("the .tf files have no provider {name}"),
                 )
                 .at(span, "")

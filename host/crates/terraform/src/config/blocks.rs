@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use pravo_diag::{Diagnostic, Span, nearest};
+use pravo_diag::{Diagnostic, Span, codes, nearest};
 use pravo_hcl::syntax::{Attribute, Block, Body, Content, Label, is_identifier};
 use pravo_hcl::value::Name;
 
@@ -327,7 +327,7 @@ impl BlockFields {
             return Ok(());
         };
         let error = Diagnostic::error(
-            "terraform.unsupported",
+            codes::TERRAFORM_UNSUPPORTED,
             format!("`{}` is not supported in this block", name.text),
         )
         .at(name.span, "");

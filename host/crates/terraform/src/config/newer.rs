@@ -3,7 +3,7 @@
 
 use std::fmt::Display;
 
-use pravo_diag::{Diagnostic, Span};
+use pravo_diag::{Diagnostic, Span, codes};
 use pravo_hcl::syntax::{Content, Expression, Label};
 
 use super::blocks::Decoded;
@@ -29,12 +29,15 @@ const UNSUPPORTED: &[(&str, &str, &str)] = &[
 ];
 
 pub(crate) fn unsupported(what: impl Display, origin: &str, span: Span) -> Diagnostic {
-    Diagnostic::error("terraform.unsupported", format!("{what} is not supported"))
-        .at(span, "")
-        .with_help(format!(
-            "it comes from {origin}; pravo reads the language of Terraform 1.15, without actions \
+    Diagnostic::error(
+        codes::TERRAFORM_UNSUPPORTED,
+        format!("{what} is not supported"),
+    )
+    .at(span, "")
+    .with_help(format!(
+        "it comes from {origin}; pravo reads the language of Terraform 1.15, without actions \
              and queries"
-        ))
+    ))
 }
 
 /// Returns an error if `name` is newer syntax in the kind of block that `place` describes.

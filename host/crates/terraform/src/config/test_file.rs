@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use pravo_diag::{Diagnostic, Span};
+use pravo_diag::{Diagnostic, Span, codes};
 use pravo_hcl::syntax::{Attribute, Body, Expression};
 use pravo_hcl::value::Name;
 use pravo_model::specification::Kind;
@@ -325,7 +325,7 @@ impl Run {
         };
         if keyword(&options, "mode", ["normal", "refresh-only"])? == Some("refresh-only") {
             let error = Diagnostic::error(
-                "terraform.unsupported",
+                codes::TERRAFORM_UNSUPPORTED,
                 "a run with `mode = refresh-only` is not supported",
             )
             .at(options.span, "");

@@ -3,7 +3,7 @@
 //! As in Terraform, the check ends at the first step that is not a literal. Modules rely on that,
 //! as in `try(aws_instance.web[each.key].newer_attribute, null)`.
 
-use pravo_diag::{Diagnostic, Span};
+use pravo_diag::{Diagnostic, Span, codes};
 use pravo_hcl::syntax::{Reference, Step};
 use pravo_model::Type;
 use pravo_model::schema::ResourceSchema;
@@ -14,7 +14,7 @@ use super::{Mount, Slot};
 use crate::config::{Module, Repetition, Resource, suggestion};
 
 fn error(span: Span, summary: String) -> Diagnostic {
-    Diagnostic::error("terraform.reference", summary).at(span, "")
+    Diagnostic::error(codes::TERRAFORM_REFERENCE, summary).at(span, "")
 }
 
 /// Checks the attribute of `each` or `count`. Either may also be the iterator of a `dynamic` block.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use pravo_diag::{Diagnostic, SourceMap};
+use pravo_diag::{Diagnostic, SourceMap, codes};
 use pravo_hcl::eval::{Evaluator, Scope};
 use pravo_hcl::syntax::Reference;
 use pravo_hcl::types::Type;
@@ -241,7 +241,7 @@ impl Scope for CommandNames<'_> {
             ..
         } = self.template;
         let error = |summary: &str, help: &str| {
-            Err(Diagnostic::error("terraform.reference", summary).with_help(help))
+            Err(Diagnostic::error(codes::TERRAFORM_REFERENCE, summary).with_help(help))
         };
         match (reference.root, &self.binding, &**instance) {
             ("self", ..) => Ok((self.own.clone(), 0)),
@@ -274,7 +274,7 @@ impl Scope for CommandNames<'_> {
     fn call(&self, name: &str, _: &[Value]) -> Option<Result<Value, String>> {
         name.starts_with("provider::").then(|| {
             let error = Diagnostic::error(
-                "terraform.unsupported",
+                codes::TERRAFORM_UNSUPPORTED,
                 format!("`{name}` is not supported in a provisioner"),
             );
             self.refusal.set(Some(error.with_help(

@@ -2,7 +2,7 @@
 
 use std::iter::successors;
 
-use pravo_diag::{Diagnostic, Span};
+use pravo_diag::{Diagnostic, Span, codes};
 use pravo_hcl::types::Type;
 use pravo_hcl::value::{Name, Value};
 use pravo_model::front_end::Event;
@@ -58,7 +58,7 @@ impl Mount {
         let span = span.unwrap_or(variable.span);
         if !is_ignored && self.modules.deprecated_arguments.insert(span) {
             let summary = format!("the variable `{}` is deprecated", variable.name);
-            let warning = Diagnostic::warning("terraform.deprecated", summary)
+            let warning = Diagnostic::warning(codes::TERRAFORM_DEPRECATED, summary)
                 .at(span, "")
                 .with_detail(message.trim());
             turn.events.push(Event::Warning(warning.into()));

@@ -3,7 +3,7 @@
 use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::HashMap;
 
-use pravo_diag::{Diagnostic, FileId, SourceMap};
+use pravo_diag::{Diagnostic, FileId, SourceMap, codes};
 use pravo_hcl::eval::{Evaluator, Scope};
 use pravo_hcl::limits::Limits;
 use pravo_hcl::syntax::{Expression, Reference};
@@ -109,8 +109,9 @@ pub(super) fn built_in(
     directory: &str,
     reference: &Reference<'_>,
 ) -> Result<Value, Diagnostic> {
-    let error =
-        |summary: String| Diagnostic::error("terraform.reference", summary).at(reference.span, "");
+    let error = |summary: String| {
+        Diagnostic::error(codes::TERRAFORM_REFERENCE, summary).at(reference.span, "")
+    };
     match (reference.root, reference.name(0).unwrap_or_default()) {
         ("path", "module") => Ok(Value::string(directory)),
         ("path", "root") if setup.address.is_none() => Ok(Value::string(&setup.tree.path)),
@@ -188,7 +189,7 @@ impl Scope for ModuleScope<'_> {
         match self.find(item).and_then(|id| self.mount.graph.result(id)) {
             Some(result) => Ok((result.value.clone(), steps)),
             None => Err(Diagnostic::error(
-                "terraform.reference",
+                codes::TERRAFORM_REFERENCE,
                 "this cannot be referred to here",
             )
             .at(reference.span, "")),

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use pravo_diag::{Diagnostic, Span};
+use pravo_diag::{Diagnostic, Span, codes};
 use pravo_hcl::types::Type;
 use pravo_hcl::value::Value;
 use pravo_model::schema::{FunctionSchema, Parameter};
@@ -121,7 +121,7 @@ impl ModuleScope<'_> {
                 .evaluator
                 .convert(&argument, &hcl_type(kind), at)
                 .map_err(|error| {
-                    if error.code == "hcl.limit" {
+                    if error.code == codes::HCL_LIMIT {
                         self.calls.limit.set(Some(error));
                     }
                     format!("`{name}` must be of the type {kind}")
@@ -134,7 +134,7 @@ impl ModuleScope<'_> {
             to_model(&converted, &mut Path::root(), &mut MarkedPaths::default()).map_err(|_| {
                 let reason = format!("a number in `{name}` is out of range");
                 self.calls.limit.set(Some(
-                    Diagnostic::error("hcl.limit", &reason)
+                    Diagnostic::error(codes::HCL_LIMIT, &reason)
                         .at(at, "in a function of this provider"),
                 ));
                 reason

@@ -68,7 +68,7 @@ mod validation;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
-use pravo_diag::{Diagnostic, FileId, SourceMap, Span};
+use pravo_diag::{Diagnostic, FileId, SourceMap, Span, codes};
 use pravo_hcl::eval::{Memo, PatternCache};
 use pravo_hcl::limits::Limits;
 use pravo_hcl::value::{Name, Value};
@@ -470,6 +470,9 @@ fn declared<'a, K: Ord + std::fmt::Display, V>(
     name: &K,
 ) -> Result<&'a V, Diagnostic> {
     declarations.get(name).ok_or_else(|| {
-        Diagnostic::error("terraform.reference", format!("`{name}` is not declared"))
+        Diagnostic::error(
+            codes::TERRAFORM_REFERENCE,
+            format!("`{name}` is not declared"),
+        )
     })
 }

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use pravo_diag::{Diagnostic, Span};
+use pravo_diag::{Diagnostic, Span, codes};
 use pravo_hcl::value::Name;
 use pravo_model::capability::InstanceAllow;
 use pravo_model::front_end::Event;
@@ -88,7 +88,7 @@ impl Mount {
     ) -> Result<Arc<ProviderSchema>, Diagnostic> {
         let missing = || {
             Diagnostic::error(
-                "specification.provider",
+                codes::SPECIFICATION_PROVIDER,
                 format!("there is no schema for {package}"),
             )
             .at(at, "")

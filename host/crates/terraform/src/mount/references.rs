@@ -1,6 +1,6 @@
 //! Finds the nodes that references name.
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_hcl::syntax::{Content, Expression, Reference, Step, StepKind};
 use pravo_hcl::value::Name;
 use pravo_model::specification::Kind;
@@ -127,7 +127,7 @@ pub(crate) fn label(step: &Step) -> Option<&str> {
 }
 
 fn error(reference: &Reference<'_>, summary: String) -> Diagnostic {
-    Diagnostic::error("terraform.reference", summary).at(reference.span, "")
+    Diagnostic::error(codes::TERRAFORM_REFERENCE, summary).at(reference.span, "")
 }
 
 fn incomplete(reference: &Reference<'_>) -> Diagnostic {

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 
 use super::Mount;
 use super::graph::NodeId;
@@ -46,7 +46,7 @@ impl Mount {
         }
         let summary = format!("the evaluation takes more than {} steps", self.work_limit());
         let (name, span) = self.describe(self.costliest().unwrap_or(last));
-        Diagnostic::error("hcl.limit", summary)
+        Diagnostic::error(codes::HCL_LIMIT, summary)
             .at_known(span)
             .with_detail(format!(
                 "The largest share goes to {name}, counting all instances."

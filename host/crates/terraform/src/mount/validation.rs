@@ -13,7 +13,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
-use pravo_diag::{Diagnostic, FileId, Severity, SourceMap, Span};
+use pravo_diag::{Diagnostic, FileId, Severity, SourceMap, Span, codes};
 use pravo_hcl::limits::Limits;
 use pravo_hcl::syntax::Expression;
 use pravo_hcl::types::Type;
@@ -98,7 +98,7 @@ pub fn mistakes(
                     mount.answer(question.id, unknown, &[]);
                 }
                 // The plan has its own warnings about those.
-                Event::Warning(warning) if warning.code == "terraform.deprecated" => {}
+                Event::Warning(warning) if warning.code == codes::TERRAFORM_DEPRECATED => {}
                 Event::Warning(warning) => turn.errors.push(*warning),
                 _ => {}
             }
@@ -107,7 +107,7 @@ pub fn mistakes(
 
     errors.extend(mount.cycle());
     // Without a schema, nothing is known to be wrong.
-    errors.retain(|error| error.code != "specification.provider");
+    errors.retain(|error| error.code != codes::SPECIFICATION_PROVIDER);
     errors
 }
 
@@ -351,7 +351,7 @@ impl ModuleScope<'_> {
         for assertion in assertions {
             self.value(&assertion.message)?;
             match self.check_type(&assertion.condition, &Type::Bool) {
-                Err(error) if error.code == "terraform.reference" => return Err(error),
+                Err(error) if error.code == codes::TERRAFORM_REFERENCE => return Err(error),
                 other => self.tolerate(other),
             }
         }

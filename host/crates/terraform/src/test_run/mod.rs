@@ -17,7 +17,7 @@ mod variables;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use pravo_diag::{Diagnostic, Span};
+use pravo_diag::{Diagnostic, Span, codes};
 use pravo_hcl::syntax::Site;
 use pravo_hcl::value::{Entries, Name, Value};
 use pravo_model::Address;
@@ -157,7 +157,7 @@ impl ExpectedFailure {
         };
         found.ok_or_else(|| {
             Diagnostic::error(
-                "terraform.reference",
+                codes::TERRAFORM_REFERENCE,
                 "the tested module does not declare this",
             )
             .at(self.span, "")

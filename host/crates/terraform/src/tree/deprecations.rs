@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use pravo_diag::{Diagnostic, Span};
+use pravo_diag::{Diagnostic, Span, codes};
 use pravo_hcl::syntax::{Reference, Step, StepKind};
 
 use super::walk::MAXIMUM_ERRORS;
@@ -73,7 +73,7 @@ fn warning(tree: &Tree, reference: &Reference<'_>) -> Option<Diagnostic> {
         output.name, call.name
     );
     (!is_passed_on(&tree.module, reference.span)).then(|| {
-        Diagnostic::warning("terraform.deprecated", summary)
+        Diagnostic::warning(codes::TERRAFORM_DEPRECATED, summary)
             .at(reference.span.to(step.span), "")
             .with_detail(message.trim())
     })

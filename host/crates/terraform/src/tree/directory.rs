@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use pravo_diag::{Diagnostic, reason};
+use pravo_diag::{Diagnostic, codes, reason};
 use pravo_files::{Scope, decode_text};
 use pravo_hcl::limits::SOURCE_BYTES;
 use pravo_hcl::syntax::{parse, parse_json};
@@ -95,7 +95,7 @@ impl TreeReader<'_> {
         let shown = clean(&place.path.join(name));
         if is_tofu_name(name) && !self.options.reads_tofu_files {
             let error = Diagnostic::error(
-                "terraform.unsupported",
+                codes::TERRAFORM_UNSUPPORTED,
                 format!(
                     "{}: only OpenTofu reads this file, and no .tf file takes its place",
                     shown.display()

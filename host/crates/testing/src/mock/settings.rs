@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use pravo_diag::{Diagnostic, nearest};
+use pravo_diag::{Diagnostic, codes, nearest};
 use pravo_model::schema::{Kind, ProviderSchema, ResourceSchema};
 use pravo_model::{Address, Name, Path, PathStep, Value};
 
@@ -277,7 +277,8 @@ pub(super) fn below(place: &Path, name: &str) -> Path {
 }
 
 pub(super) fn invalid(place: &Path, problem: impl std::fmt::Display) -> Diagnostic {
-    Diagnostic::error("mock.invalid", format!("{place}: {problem}")).with_path(place.to_string())
+    Diagnostic::error(codes::MOCK_INVALID, format!("{place}: {problem}"))
+        .with_path(place.to_string())
 }
 
 /// The error for a name that is not among `names`.

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::{fmt, io};
 
-use pravo_diag::{Diagnostic, SourceMap, Style, reason, render_all};
+use pravo_diag::{Diagnostic, SourceMap, Style, codes, reason, render_all};
 use pravo_model::provider::ProviderFailure;
 use pravo_model::state::StateError;
 use pravo_specification::Rejected;
@@ -75,7 +75,7 @@ impl Error {
 fn registry_code(error: &pravo_registry::Error) -> &'static str {
     use pravo_registry::Error;
     match error {
-        Error::NotInitialised { .. } | Error::NeedsUpgrade { .. } => "init.needed",
+        Error::NotInitialised { .. } | Error::NeedsUpgrade { .. } => codes::INIT_NEEDED,
         Error::NotApproved { .. } => "init.not_approved",
         Error::Tampered { .. } => "provider.tampered",
         Error::Binary { error, .. }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use pravo_diag::{Diagnostic, nearest};
+use pravo_diag::{Diagnostic, codes, nearest};
 use pravo_model::state::{StateStore as _, StateView};
 use pravo_model::{Address, Segment};
 use pravo_specification::Root;
@@ -45,7 +45,7 @@ pub fn check_move(from: &str, to: &str, meanings: &BTreeMap<String, Address>) ->
             if is_terraform(to) =>
         {
             let error = Diagnostic::error(
-                "state.address",
+                codes::STATE_ADDRESS,
                 format!("{from} is a resource, so it cannot move to the module {to}"),
             );
             Err(Error::of(error.with_help(format!(

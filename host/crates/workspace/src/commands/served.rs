@@ -5,9 +5,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_legacy::server::Hosted;
 use pravo_model::Value;
+use pravo_model::capability::suggests_permission;
 use pravo_model::capability::{Allow, Capability, Host, SettingError};
 use pravo_model::provider::{Provider, ProviderBinding, ProviderDiagnostic, ProviderFailure};
 use pravo_model::schema::ProviderSchema;
@@ -118,7 +119,7 @@ impl ServedProvider {
                 entry.version
             );
             return Err(Error::of(
-                Diagnostic::error("init.needed", summary).with_help(format!(
+                Diagnostic::error(codes::INIT_NEEDED, summary).with_help(format!(
                     "Run {}, and then terraform init or tofu init.",
                     self.install_command()
                 )),
@@ -244,8 +245,7 @@ impl Hosted for ServedProvider {
                 .replace("pravo init --upgrade", &format!("{command} --upgrade"))
                 .replace("pravo init", command);
         }
-        let names_grants = |text: &str| text.contains("$allow") || text.contains("reads: [");
-        if names_grants(&diagnostic.summary) || names_grants(&diagnostic.detail) {
+        if suggests_permission(&diagnostic.summary) || suggests_permission(&diagnostic.detail) {
             let advice = format!(
                 "This provider runs in pravo's sandbox. To change its permissions, pass the fields \
                  of $allow to this command: {command} --allow 'FIELDS'"

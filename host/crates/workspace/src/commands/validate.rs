@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use pravo_diag::{Diagnostic, SourceMap};
+use pravo_diag::{Diagnostic, SourceMap, codes};
 use pravo_specification::{Root, missing_tags};
 
 use crate::base::values::some_of;
@@ -33,7 +33,7 @@ impl Loader {
         let loader = self.for_validation();
         // Neither a module that `init` has left out nor a feature that pravo lacks is a mistake.
         let is_obstacle = |one: &Diagnostic| {
-            one.code.starts_with("module.") || one.code == "terraform.unsupported"
+            one.code.starts_with(codes::MODULE_PREFIX) || one.code == codes::TERRAFORM_UNSUPPORTED
         };
         let root = match loader.clone().with_test_directory(directory).parse() {
             Err(error) if error.diagnostics.iter().all(is_obstacle) => {
@@ -134,7 +134,7 @@ fn load_to_validate(
     match OtherRoots::read(loader, &unlinked.root_settings) {
         Ok(roots) => Ok((unlinked.link(loader, &roots)?, None)),
         Err(error) => match error.diagnostics.first() {
-            Some(first) if first.code.starts_with("state.") => {
+            Some(first) if first.code.starts_with(codes::STATE_PREFIX) => {
                 Ok((unlinked.link_unknown(loader)?, Some(first.summary.clone())))
             }
             _ => Err(error),

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use pravo_diag::codes;
 use pravo_modules::terraform::{InstallOptions, Installer, Selection};
 use pravo_modules::{Fetcher, Pins};
 use pravo_registry::LockFile;
@@ -113,7 +114,7 @@ impl ModuleFetchers {
                     && error
                         .diagnostics
                         .iter()
-                        .all(|diagnostic| diagnostic.code == "specification.empty") =>
+                        .all(|diagnostic| diagnostic.code == codes::SPECIFICATION_EMPTY) =>
             {
                 let empty = Package {
                     import_path: String::new(),

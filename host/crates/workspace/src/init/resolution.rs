@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use pravo_diag::codes;
 use pravo_model::capability::{Allow, InstanceAllow};
 use pravo_model::state::StateStore as _;
 use pravo_registry::{LockFile, Requirement, Resolution, ResolveOptions, Resolver, UserSettings};
@@ -95,7 +96,7 @@ pub(super) fn keep_terraform_in_step(
     let is_synced = loader.is_shared_with_terraform()?;
     if is_synced && options.keeps_terraform_lock {
         let summary = "pravo needs other versions of providers than those in .terraform.lock.hcl, which is read-only";
-        return Err(Error::of(pravo_diag::Diagnostic::error("init.needed", summary).with_help(
+        return Err(Error::of(pravo_diag::Diagnostic::error(codes::INIT_NEEDED, summary).with_help(
             "run init without -lockfile=readonly and commit that file, so that Terraform can read what pravo stores",
         )));
     } else if is_synced {

@@ -1,6 +1,6 @@
 //! Parses a root, and selects its workspace if it is a Terraform project.
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_specification::Root;
 use pravo_specification::load::{Reader, Tags};
 use pravo_terraform::config::Backend;
@@ -113,7 +113,7 @@ impl Loader {
     /// whole root cannot be read, and is returned if this fails too. A tampered module is never
     /// skipped.
     fn parse_in_part(&self, error: Error) -> Result<Root, Error> {
-        let is_tampered = |one: &Diagnostic| one.code == "module.tampered";
+        let is_tampered = |one: &Diagnostic| one.code == codes::MODULE_TAMPERED;
         if !is_project(self.source()) || error.diagnostics.iter().any(is_tampered) {
             return Err(error);
         }
@@ -131,11 +131,9 @@ impl Loader {
 /// Adds advice about `-var` to the errors for unused tags, which were probably meant as Terraform
 /// variables.
 fn point_to_variables(mut error: Error) -> Error {
-    for unused in error
-        .diagnostics
-        .iter_mut()
-        .filter(|error| error.code == "cue.tag" && error.labels.is_empty() && error.help.is_empty())
-    {
+    for unused in error.diagnostics.iter_mut().filter(|error| {
+        error.code == codes::CUE_TAG && error.labels.is_empty() && error.help.is_empty()
+    }) {
         "the variables in .tf files are set with -var NAME=VALUE".clone_into(&mut unused.help);
     }
     error

@@ -1,6 +1,6 @@
 //! Gathers the facts that decide whether a Terraform state may be imported, and how.
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::state::{Annotation, StateView};
 
 use crate::loader::backend::binding::{BackendBinding, BindingStatus};
@@ -40,8 +40,9 @@ impl Workspace {
 
         // Terraform's state does not show whether two aliases had the same login.
         let mut inherited = root.warnings();
-        inherited
-            .retain(|warning| !has_records && warning.code == "specification.inherited_credential");
+        inherited.retain(|warning| {
+            !has_records && warning.code == codes::SPECIFICATION_INHERITED_CREDENTIAL
+        });
         if !inherited.is_empty() {
             inherited
                 .iter_mut()

@@ -8,7 +8,7 @@ use std::sync::{Arc, OnceLock};
 use pravo_cue::Value;
 use pravo_cue::data::{self, Format};
 use pravo_cue::syntax::literal::plain_string;
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_files::Environment;
 use pravo_specification::load::{Encoding, MAXIMUM_BYTES, TagDefaults, Tags};
 
@@ -61,7 +61,7 @@ impl TagFile {
                     strings, numbers and booleans";
         tags.map_err(|why| {
             Error::of(
-                Diagnostic::error("cue.tag", format!("{}: {why}", self.path.display()))
+                Diagnostic::error(codes::CUE_TAG, format!("{}: {why}", self.path.display()))
                     .with_help(help),
             )
         })
@@ -229,7 +229,7 @@ pub(crate) fn from_environment(environment: &Environment) -> Result<TagDefaults,
         };
         let value = value.to_str().ok_or_else(|| {
             Error::message(
-                "cue.tag",
+                codes::CUE_TAG,
                 format!("the value of {PREFIX}{name} is not UTF-8"),
             )
         })?;

@@ -3,7 +3,7 @@
 //! `$settings.state` names the state of the workspace `default`. Each other workspace has its own
 //! next to that, with `@NAME` added, so no setting can make two of them share one.
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::settings::{Location, StateSettings};
 use pravo_state::TerraformBackend;
 
@@ -15,7 +15,7 @@ pub(crate) const DEFAULT: &str = TerraformBackend::DEFAULT_WORKSPACE;
 
 /// The file in which `terraform workspace select` saves the name.
 pub(crate) const SELECTION_FILE: &str = "environment";
-pub(crate) const CODE: &str = "terraform.workspace";
+pub(crate) const CODE: &str = codes::TERRAFORM_WORKSPACE;
 const HOW_TO_SELECT: &str = "select a workspace with -t workspace=NAME or TF_WORKSPACE";
 const LONGEST: usize = 90;
 

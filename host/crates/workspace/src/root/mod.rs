@@ -17,7 +17,7 @@ pub mod state;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use pravo_diag::{Diagnostic, Severity, SourceMap};
+use pravo_diag::{Diagnostic, Severity, SourceMap, codes};
 use pravo_engine::{Engine, FrontEnd, Known, Validation, Wanted};
 use pravo_model::front_end::Purpose;
 use pravo_model::settings::RootSettings;
@@ -80,7 +80,12 @@ impl UnlinkedRoot {
         };
         match loader.parse() {
             // The tag may belong to a policy, and only the settings say which ones there are.
-            Err(error) if error.diagnostics.iter().all(|one| one.code == "cue.tag") => {
+            Err(error)
+                if error
+                    .diagnostics
+                    .iter()
+                    .all(|one| one.code == codes::CUE_TAG) =>
+            {
                 match loader.parse_sharing_tags().and_then(evaluate) {
                     Ok(read) if policies::take_other_tags(loader, &read)? => Ok(read),
                     _ => Err(error),

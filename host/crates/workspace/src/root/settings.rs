@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::settings::{RootSettings, StateSettings};
 use pravo_model::state::StateStore as _;
 use pravo_specification::Root;
@@ -16,7 +16,11 @@ use crate::tfstate::backend::Backend;
 use crate::{DEFAULT_STATE, Error, Loader};
 
 /// The codes of the errors that have to be resolved before any state is opened.
-const NO_FALLBACK: [&str; 3] = ["init.needed", "module.tampered", "terraform.workspace"];
+const NO_FALLBACK: [&str; 3] = [
+    codes::INIT_NEEDED,
+    codes::MODULE_TAMPERED,
+    codes::TERRAFORM_WORKSPACE,
+];
 
 impl Loader {
     /// Finds the state's settings and the workspace. If the specification has errors, this falls

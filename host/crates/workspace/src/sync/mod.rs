@@ -41,6 +41,7 @@ mod syncer;
 mod upgrade;
 mod writer;
 
+use pravo_diag::codes;
 use pravo_model::state::{StateError, StateView, TransactionRecord};
 
 pub(crate) use self::adoption::{is_requested, record_choice, variable, with_choice};
@@ -77,7 +78,7 @@ pub(crate) fn is_cache(view: &dyn StateView) -> Result<bool, Error> {
 }
 
 pub(crate) fn is_locked(error: &Error) -> bool {
-    has_code(error, "state.locked")
+    has_code(error, codes::STATE_LOCKED)
 }
 
 fn has_code(error: &Error, code: &str) -> bool {

@@ -4,11 +4,11 @@
 //! create a second time. A missing state may have been lost, or moved, or left out of a copy of the
 //! project, and only the user knows whether its objects still belong here.
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 
 use super::COMMAND;
 
-pub(super) const ABSENT: &str = "tfstate.absent";
+pub(super) const ABSENT: &str = codes::TFSTATE_ABSENT;
 
 /// What the user has asked for, where that settles a doubt.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -10,6 +10,7 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
+use pravo_diag::codes;
 use pravo_model::Address;
 use pravo_model::state::{
     Annotation, Change, StateError, StateErrorKind, StateLock, StateStore as _, StateView,
@@ -123,7 +124,7 @@ fn own_view(session: &SyncSession, transaction: u64) -> Result<Box<dyn StateView
         .is_some_and(|last| last.id > transaction)
     {
         return Err(Error::message(
-            "state.locked",
+            codes::STATE_LOCKED,
             "another run has taken over the lock",
         ));
     }

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use pravo_cue::session::quote;
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_engine::{PUBLISH, StoredOutputs};
 use pravo_model::specification::Output;
 use pravo_model::state::{StateCommand, StateView};
@@ -63,7 +63,7 @@ impl Loader {
         let cause = error
             .diagnostics
             .first()
-            .filter(|first| first.code != "specification.output")?;
+            .filter(|first| first.code != codes::SPECIFICATION_OUTPUT)?;
         let segments = path.parse::<Address>().ok()?.segments();
         let below = match segments.as_slice() {
             [Segment::Field(first), rest @ ..] if first == PUBLISH => rest,
@@ -295,7 +295,7 @@ fn select(outputs: &Output, segments: &[Segment], written: Option<&str>) -> Resu
         .and_then(|path| Some((path, outputs.value.get(path)?)))
     else {
         return Err(Error::of(Diagnostic::error(
-            "specification.output",
+            codes::SPECIFICATION_OUTPUT,
             format!("there is no field {}", written.unwrap_or_default()),
         )));
     };

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use pravo_diag::{Diagnostic, SourceMap};
+use pravo_diag::{Diagnostic, SourceMap, codes};
 
 use super::writer::DefinitionWriter;
 use crate::compile::{LoadedPackage, Loader, build};
@@ -19,7 +19,7 @@ struct NoImports;
 impl Loader for NoImports {
     fn package(&mut self, path: &str, _: &mut SourceMap) -> Result<LoadedPackage, Box<Diagnostic>> {
         Err(Box::new(Diagnostic::error(
-            "cue.import",
+            codes::CUE_IMPORT,
             format!("there is no package {path:?}"),
         )))
     }

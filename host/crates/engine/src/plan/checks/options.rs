@@ -3,7 +3,7 @@
 
 use std::cell::LazyCell;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::front_end::Locator;
 use pravo_model::specification::Kind;
 use pravo_model::state::{StateView, Status, TransactionId};
@@ -83,7 +83,7 @@ pub(crate) fn check_relocated(graph: &PlanGraph, rules: PlanRules<'_>) -> Vec<Di
     };
     let error = |name| {
         Diagnostic::error(
-            "plan.address",
+            codes::PLAN_ADDRESS,
             format!(
                 "--relocate {name} matches neither a resource nor a provider instance that has \
                  resources"
@@ -181,7 +181,7 @@ fn cannot_be_replaced(graph: &PlanGraph, name: &Address) -> Option<Diagnostic> {
         Kind::Ephemeral => "an ephemeral",
     };
     Some(Diagnostic::error(
-        "plan.address",
+        codes::PLAN_ADDRESS,
         format!("{name} is {what}: only resources can be replaced"),
     ))
 }
@@ -226,12 +226,12 @@ fn cannot_be_imported(
             "declare the resource first, then import the object",
         ),
     };
-    Some(Diagnostic::error("import.address", format!("{name} {why}")).with_help(help))
+    Some(Diagnostic::error(codes::IMPORT_ADDRESS, format!("{name} {why}")).with_help(help))
 }
 
 fn names_group(address: &Address) -> Diagnostic {
     Diagnostic::error(
-        "plan.address",
+        codes::PLAN_ADDRESS,
         format!("{address} is a group, not a resource"),
     )
     .with_help(format!(
@@ -247,7 +247,7 @@ fn names_alias(alias: &Address, originals: &[Address]) -> Diagnostic {
         .collect::<Vec<_>>()
         .join(", ");
     Diagnostic::error(
-        "plan.address",
+        codes::PLAN_ADDRESS,
         format!("{alias} is an alias of {originals}"),
     )
     .with_help(format!("use {originals} instead"))

@@ -4,7 +4,7 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::dependencies::Parts;
 use pravo_model::{Address, Dependencies, JunctionId};
 use serde::{Deserialize, Serialize};
@@ -78,7 +78,7 @@ pub(crate) fn scope(
 /// The error for an address that is neither in the specification nor in the state.
 pub(crate) fn names_nothing(address: &Address) -> Diagnostic {
     Diagnostic::error(
-        "plan.address",
+        codes::PLAN_ADDRESS,
         format!("{address} does not match any address in the specification or the state"),
     )
     .with_help("pravo state list shows the addresses in the state")

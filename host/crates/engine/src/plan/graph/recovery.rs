@@ -1,6 +1,6 @@
 //! What the open intents of a killed run mean for a record.
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::Address;
 use pravo_model::front_end::{Language, Remedy};
 use pravo_model::state::{IntentAction, Status};
@@ -76,7 +76,7 @@ pub(crate) fn uncertain(address: &Address, language: Language) -> Diagnostic {
     // An open intent does not say whether the provider has responded with an error.
     let text =
         format!("{address}: a create was interrupted or failed halfway, so the object may exist");
-    Diagnostic::error("state.uncertain", text)
+    Diagnostic::error(codes::STATE_UNCERTAIN, text)
         .with_path(address.to_string())
         .with_help(format!(
             "check whether it exists; if so, import it with {import}; if not, continue with \

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::front_end::{Language, Remedy};
 use pravo_model::plan::Action;
 use pravo_model::provider::Storage;
@@ -76,7 +76,7 @@ pub(crate) fn warning(
         .join("\n");
     let lost = some_of(&pairs.values().copied().cloned().collect::<Vec<_>>());
     let warning = Diagnostic::warning(
-        "plan.regenerated",
+        codes::PLAN_REGENERATED,
         format!("{new} looks like {old} under a new name, but gets a new value"),
     )
     .with_detail(format!("The plan discards what was generated for {lost}."))

@@ -3,7 +3,7 @@
 
 use std::collections::HashSet;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::Address;
 use pravo_model::front_end::Language;
 use pravo_model::plan::Action;
@@ -55,7 +55,7 @@ pub(crate) fn leave_deposed(
 
 fn stays_deposed(address: &Address) -> Diagnostic {
     Diagnostic::warning(
-        "plan.kept",
+        codes::PLAN_KEPT,
         format!("{address} is not a target, so its old object stays as a deposed one"),
     )
     .with_help("the next apply without targets destroys it")

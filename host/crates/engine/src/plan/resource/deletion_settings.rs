@@ -1,7 +1,7 @@
 //! Attributes that only control how an object is deleted. A deletion uses the values in the
 //! specification, without an update before it.
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::schema::ResourceFeatures;
 use pravo_model::{Name, Value};
 
@@ -106,7 +106,7 @@ fn unknown_setting_error(subject: &Subject, name: &Name) -> Diagnostic {
 pub(crate) fn kept_in_replacement(subject: &Subject) -> Diagnostic {
     let address = subject.address();
     Diagnostic::error(
-        "plan.kept",
+        codes::PLAN_KEPT,
         format!("{address} must be replaced, but its object is marked to be kept"),
     )
     .with_detail(

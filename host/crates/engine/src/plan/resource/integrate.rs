@@ -1,6 +1,6 @@
 //! Turns the results of jobs into decided nodes: the change, and what is recorded before it.
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::front_end::Language;
 use pravo_model::plan::{Action, Reason};
 use pravo_model::state::{Status, TransactionId};
@@ -358,7 +358,7 @@ impl Integrator<'_> {
         );
         self.report
             .warnings
-            .push(Diagnostic::warning("plan.kept", text).with_path(address.to_string()));
+            .push(Diagnostic::warning(codes::PLAN_KEPT, text).with_path(address.to_string()));
         visited.action = Action::Create;
         visited.after = plan.planned;
         visited.handle = plan.handle;

@@ -2,7 +2,7 @@
 //! those that the user has confirmed. This module applies `--relocate` and `--also-at` to that
 //! list.
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::state::StateView;
 use pravo_model::{Address, Location};
 
@@ -81,7 +81,7 @@ fn merged(known: Option<&Server>, recorded: &[&Location]) -> Option<Location> {
 
 fn contradiction(instance: &Address) -> Diagnostic {
     Diagnostic::error(
-        "plan.address",
+        codes::PLAN_ADDRESS,
         format!("both --also-at and --relocate apply to {instance}"),
     )
     .with_help("use --also-at to keep its earlier addresses, or --relocate to replace them")
@@ -91,7 +91,7 @@ fn contradiction(instance: &Address) -> Diagnostic {
 fn without_address(instance: &Address, has_records: bool) -> Diagnostic {
     if has_records {
         Diagnostic::error(
-            "plan.address",
+            codes::PLAN_ADDRESS,
             format!("the records of {instance} have no address that --also-at could add to"),
         )
         .with_help(format!(
@@ -99,7 +99,7 @@ fn without_address(instance: &Address, has_records: bool) -> Diagnostic {
         ))
     } else {
         Diagnostic::error(
-            "plan.address",
+            codes::PLAN_ADDRESS,
             format!("--also-at {instance} matches no provider instance that has resources"),
         )
         .with_help("name the instance as the warning does, and quote it for the shell")

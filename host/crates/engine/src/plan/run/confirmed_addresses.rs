@@ -1,6 +1,6 @@
 //! Decides which addresses an apply stores as confirmed.
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::Address;
 
 use crate::plan::graph::draft::DraftPlan;
@@ -57,7 +57,7 @@ pub(super) fn confirm(
 
 fn unconfirmed(instance: &Address) -> Diagnostic {
     Diagnostic::warning(
-        "plan.address",
+        codes::PLAN_ADDRESS,
         format!("the address of {instance} is not confirmed, because the plan reads nothing there"),
     )
     .with_help("use --also-at in a plan that includes one of its resources")

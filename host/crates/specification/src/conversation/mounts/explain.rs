@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pravo_diag::{Diagnostic, Span};
+use pravo_diag::{Diagnostic, Span, codes};
 use pravo_model::{Address, Segment};
 use pravo_terraform::mount::Mount;
 
@@ -109,7 +109,7 @@ impl Mounts {
 
 /// Adds the advice that neither HCL's evaluator nor CUE's can give.
 pub(in crate::conversation) fn advise(error: &mut Diagnostic, cx: &Context) {
-    if error.code == "hcl.limit" && error.help.is_empty() {
+    if error.code == codes::HCL_LIMIT && error.help.is_empty() {
         "raise the limit with --eval-steps or --eval-memory".clone_into(&mut error.help);
     }
     if let Some(name) = misplaced_input(error, cx) {
@@ -119,7 +119,7 @@ pub(in crate::conversation) fn advise(error: &mut Diagnostic, cx: &Context) {
 
 /// The name of the variable that an error is about, if that is written or read like an output.
 fn misplaced_input(error: &Diagnostic, cx: &Context) -> Option<String> {
-    if !error.code.starts_with("cue.") {
+    if !error.code.starts_with(codes::CUE_PREFIX) {
         return None;
     }
     let terraform = cx.terraform.as_ref()?;

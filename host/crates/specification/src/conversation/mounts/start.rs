@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use pravo_cue::Node;
 use pravo_cue::session::{Shape, Want};
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::specification::{Demand, InstanceId, Move};
 use pravo_model::{Address, RefreshAge};
 use pravo_terraform::config::Module;
@@ -249,7 +249,7 @@ impl MountStarter<'_> {
                 Err(unknown_attributes(evaluator, node).into())
             }
             _ => Err(self
-                .error("specification.value", node, "is not a concrete struct")
+                .error(codes::SPECIFICATION_VALUE, node, "is not a concrete struct")
                 .into()),
         }
     }
@@ -294,7 +294,7 @@ impl MountStarter<'_> {
                 );
                 errors.push(
                     self.error(
-                        "specification.output",
+                        codes::SPECIFICATION_OUTPUT,
                         *node,
                         "is an output of the module, and cannot be set",
                     )
@@ -477,7 +477,7 @@ impl MountStarter<'_> {
         };
         let unknown = || {
             self.error(
-                "specification.value",
+                codes::SPECIFICATION_VALUE,
                 written.node,
                 "must be known when planning",
             )

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_diag::{Diagnostic, SourceMap, Span, codes};
 use pravo_engine::{Engine, Failure, Known, Wanted};
 use pravo_files::{Environment, Scope};
 use pravo_model::front_end::Purpose;
@@ -194,7 +194,7 @@ impl Preview {
                     || error
                         .diagnostics
                         .iter()
-                        .all(|error| error.code != "cue.package") =>
+                        .all(|error| error.code != codes::CUE_PACKAGE) =>
             {
                 return Err(error);
             }

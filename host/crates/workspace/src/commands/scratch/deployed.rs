@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_engine::LocatedObject;
 use pravo_model::settings::{Location, StateSettings};
 use pravo_model::specification::Kind;
@@ -73,7 +73,7 @@ impl Deployed {
                     && error
                         .diagnostics
                         .iter()
-                        .all(|error| error.code != "tfstate.absent")
+                        .all(|error| error.code != codes::TFSTATE_ABSENT)
                 {
                     let name = format!("Terraform's state of the workspace {workspace}");
                     deployed.unreadable.push(unreadable(&name, &error));

@@ -3,7 +3,7 @@
 //! A project uses it once `init` has run in Terraform's place, unless `$settings.state` names a
 //! store.
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_files::Environment;
 use pravo_model::settings::{Bucket, Location, RootSettings, StateSettings};
 use pravo_specification::Root;
@@ -193,7 +193,7 @@ impl Loader {
 /// The error that tells the user to run `terraform init` in Terraform mode.
 pub(crate) fn needs_init(summary: &str) -> Error {
     Error::of(
-        Diagnostic::error("init.needed", summary)
+        Diagnostic::error(codes::INIT_NEEDED, summary)
             .with_help("run terraform init in Terraform mode, with the usual -backend-config"),
     )
 }

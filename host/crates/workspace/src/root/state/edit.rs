@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::pattern::is_beside_module;
 use pravo_model::state::{Change, Record, StateCommand, StateStore as _, StateView};
 use pravo_model::{Address, Prefixes};
@@ -38,13 +38,13 @@ impl RootState {
         for (old, new) in &moves {
             if view.record(new)?.is_some() {
                 return Err(Error::message(
-                    "state.address",
+                    codes::STATE_ADDRESS,
                     format!("{old} cannot move to {new}: that address already has a record"),
                 ));
             }
             if interrupted.contains(new) {
                 let error = Diagnostic::error(
-                    "state.address",
+                    codes::STATE_ADDRESS,
                     format!(
                         "{old} cannot move to {new}: a create was interrupted there, and its \
                          object may exist"

@@ -7,7 +7,7 @@ mod repair;
 
 use std::sync::Arc;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::pattern::is_beside_module;
 use pravo_model::settings::{RootSettings, StateSettings};
 use pravo_model::specification::Kind;
@@ -259,7 +259,7 @@ pub fn addresses(view: &dyn StateView, wanted: &[Address]) -> Result<Vec<Address
 
 fn no_record(address: &Address, qualifier: &str) -> Error {
     let error = Diagnostic::error(
-        "state.address",
+        codes::STATE_ADDRESS,
         format!("there is no record of {address}{qualifier}"),
     );
     Error::of(error.with_help("pravo state list shows the addresses"))

@@ -13,7 +13,7 @@ mod undone_outputs;
 use std::collections::HashSet;
 use std::path::PathBuf;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_engine::{Applied, EvaluatedAhead, FrontEnd, Plan};
 use pravo_model::state::{StateLock, StateStore as _, StateWriter as _};
 use pravo_terraform::memory::Memory;
@@ -323,7 +323,7 @@ impl PendingApply<'_> {
 fn deduplicate_state_errors(errors: &mut Vec<Diagnostic>) -> bool {
     let mut summaries = HashSet::new();
     errors.retain(|error| {
-        !error.code.starts_with("state.") || summaries.insert(error.summary.clone())
+        !error.code.starts_with(codes::STATE_PREFIX) || summaries.insert(error.summary.clone())
     });
     !summaries.is_empty()
 }

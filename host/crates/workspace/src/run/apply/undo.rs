@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_engine::{Consent, PlanOptions};
 use pravo_model::Address;
 use pravo_model::purged::is_purged;
@@ -151,7 +151,7 @@ fn with_undo_advice(mut failure: pravo_engine::Failure) -> pravo_engine::Failure
     for error in failure
         .diagnostics
         .iter_mut()
-        .filter(|error| error.code == "plan.rejected" && error.help.is_empty())
+        .filter(|error| error.code == codes::PLAN_REJECTED && error.help.is_empty())
     {
         "undo has neither --replace nor --adopt; if this change needs one, apply the earlier \
          specification instead, or leave it out with --exclude"

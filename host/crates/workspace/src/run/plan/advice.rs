@@ -2,7 +2,8 @@
 
 use std::cell::LazyCell;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
+use pravo_model::capability::suggests_permission;
 use pravo_specification::Root;
 
 use crate::Loader;
@@ -20,7 +21,8 @@ pub(crate) fn offer_init(diagnostics: &mut [Diagnostic], loader: &Loader) {
     }
     let proposals = LazyCell::new(|| inputs::pending(loader));
     let of_providers = diagnostics.iter_mut().filter(|one| {
-        (one.code == pravo_engine::DENIED || one.code.ends_with(".rejected")) && one.help.is_empty()
+        (one.code == pravo_engine::DENIED || one.code.ends_with(codes::REJECTED_SUFFIX))
+            && one.help.is_empty()
     });
     for error in of_providers {
         let is_about = |address: &str| {
@@ -56,8 +58,8 @@ pub(crate) fn explain_denials<'a>(
     }
     for diagnostic in diagnostics {
         // A failed login stops a provider too, but no grant helps with that.
-        let mentions = |word| diagnostic.summary.contains(word) || diagnostic.detail.contains(word);
-        let advises_grant = ["$allow", "reads: ["].into_iter().any(mentions);
+        let advises_grant =
+            suggests_permission(&diagnostic.summary) || suggests_permission(&diagnostic.detail);
         if diagnostic.code == pravo_engine::DENIED && diagnostic.help.is_empty() && advises_grant {
             diagnostic.help = WHERE_TO_GRANT.to_owned();
         }

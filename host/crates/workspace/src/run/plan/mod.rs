@@ -11,7 +11,7 @@ mod unmounted;
 use std::collections::{BTreeSet, HashSet};
 use std::path::PathBuf;
 
-use pravo_diag::{Diagnostic, SourceMap};
+use pravo_diag::{Diagnostic, SourceMap, codes};
 use pravo_engine::{Consent, Departures, Plan, Refresh};
 use pravo_model::Address;
 use pravo_model::plan::PlanDocument;
@@ -269,7 +269,7 @@ impl Workspace {
         let mut unpassed = self.root().instance_warnings();
         // The advice for an error in the same place already says it.
         unpassed.retain(|warning| {
-            warning.code != "specification.self-reference"
+            warning.code != codes::SPECIFICATION_SELF_REFERENCE
                 || failure
                     .diagnostics
                     .iter()
@@ -300,7 +300,7 @@ impl Workspace {
         if let Some(project) = self.root().project()
             && let Some(warning) = warnings
                 .iter_mut()
-                .find(|warning| warning.code == "plan.regenerated")
+                .find(|warning| warning.code == codes::PLAN_REGENERATED)
         {
             let addresses = TerraformAddresses::default();
             addresses.add_state(project, state)?;

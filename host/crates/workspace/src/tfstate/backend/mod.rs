@@ -9,7 +9,7 @@ pub(crate) mod target;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_files::{Environment, Scope};
 use pravo_state::{Logins, TerraformBackend};
 use serde::{Deserialize, Serialize};
@@ -184,7 +184,7 @@ impl TfstateSource {
 
     pub(crate) fn absent(&self) -> Error {
         let error = Diagnostic::error(
-            "tfstate.absent",
+            codes::TFSTATE_ABSENT,
             format!("there is no Terraform state at {}", self.place()),
         );
         Error::of(error.with_help("check the workspace and the settings of the backend"))

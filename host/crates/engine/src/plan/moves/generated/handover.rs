@@ -5,7 +5,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::front_end::{Language, Remedy};
 use pravo_model::state::StateError;
 use pravo_model::{Address, Segment};
@@ -256,7 +256,7 @@ impl<'u> Handover<'u> {
     fn regenerated(&self) -> Diagnostic {
         let address = &self.node.address;
         Diagnostic::warning(
-            "plan.regenerated",
+            codes::PLAN_REGENERATED,
             format!("{address} gets a new value, because it has a new owner"),
         )
         .with_detail(self.describe())

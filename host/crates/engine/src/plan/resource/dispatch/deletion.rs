@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::Address;
 use pravo_model::front_end::Remedy;
 use pravo_model::provider::Storage;
@@ -256,7 +256,7 @@ impl Dispatcher<'_> {
             ),
         };
         Diagnostic::error(
-            "provider.instance",
+            codes::PROVIDER_INSTANCE,
             format!("{address} cannot be deleted through the provider instance {instance}: {why}"),
         )
         .with_help(help)
