@@ -116,10 +116,9 @@ impl<'c, 'a> Lowering<'c, 'a> {
     /// Goes into a scope, whose names must not be both fields and aliases or lets, not even one
     /// within the other.
     pub(super) fn enter(&mut self, scope: Scope<'a>) {
-        self.scopes
-            .clashes(&scope)
-            .into_iter()
-            .for_each(|identifier| self.clash(identifier));
+        for identifier in self.scopes.clashes(&scope) {
+            self.clash(identifier);
+        }
         self.scopes.stack.push(scope);
     }
 

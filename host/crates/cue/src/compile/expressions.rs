@@ -208,9 +208,9 @@ impl<'c, 'a> Lowering<'c, 'a> {
             elements.push(match element {
                 Expression::Ellipsis(ellipsis) => {
                     let value = ellipsis.value.as_ref().map(|value| self.expression(value));
-                    value
-                        .into_iter()
-                        .for_each(|value| self.code.note_general(value));
+                    if let Some(value) = value {
+                        self.code.note_general(value);
+                    }
                     Element::Rest(value)
                 }
                 Expression::Comprehension(comprehension) => {

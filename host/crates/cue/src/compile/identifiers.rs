@@ -177,7 +177,9 @@ impl<'c, 'a> Lowering<'c, 'a> {
         at: Span,
         lower: impl FnOnce(&mut Self) -> ExprId,
     ) -> ExprId {
-        self.nested_labels += u32::from(!self.labels.is_empty());
+        if !self.labels.is_empty() {
+            self.nested_labels += 1;
+        }
         if self.labels.contains(&label) || self.nested_labels > MAXIMUM_NESTED_LABELS {
             if !self.is_cyclic {
                 self.error(
@@ -241,30 +243,18 @@ impl<'c, 'a> Lowering<'c, 'a> {
     fn between(&mut self, kinds: Kinds, low: Number, high: Option<Number>, span: Span) -> ExprId {
         let mut operands = vec![self.code.add(Expr::Kind(kinds), span).0];
         let low = self.code.number(low, span);
-        operands.push(
-            self.code
-                .add(
-                    Expr::Bound {
-                        operator: Operator::GreaterOrEqual,
-                        operand: low,
-                    },
-                    span,
-                )
-                .0,
-        );
+        let at_least = Expr::Bound {
+            operator: Operator::GreaterOrEqual,
+            operand: low,
+        };
+        operands.push(self.code.add(at_least, span).0);
         if let Some(high) = high {
             let high = self.code.number(high, span);
-            operands.push(
-                self.code
-                    .add(
-                        Expr::Bound {
-                            operator: Operator::LessOrEqual,
-                            operand: high,
-                        },
-                        span,
-                    )
-                    .0,
-            );
+            let at_most = Expr::Bound {
+                operator: Operator::LessOrEqual,
+                operand: high,
+            };
+            operands.push(self.code.add(at_most, span).0);
         }
         let operands = self.code.range(&operands);
         self.code.add(Expr::Unify(operands), span)

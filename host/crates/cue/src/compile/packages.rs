@@ -210,12 +210,12 @@ impl Compiler<'_> {
             let mut imports = Vec::new();
             for spec in file.imports() {
                 let (target, name) = self.import(spec);
-                imports.push((target, name, spec.span, spec.name.is_some()));
+                imports.push((target, name, spec.span));
             }
-            let targets = imports.iter().map(|import| import.0).collect();
-            let listed: Vec<(&str, Span, bool)> = imports
+            let targets = imports.iter().map(|(target, ..)| *target).collect();
+            let listed: Vec<(&str, Span)> = imports
                 .iter()
-                .map(|(_, name, span, named)| (name.as_str(), *span, *named))
+                .map(|(_, name, span)| (name.as_str(), *span))
                 .collect();
             let mut lowering = Lowering::new(
                 &mut self.code,
@@ -351,10 +351,10 @@ impl Compiler<'_> {
         let mut imports: Vec<(ImportTarget, String)> = Vec::new();
         let told = self.diagnostics.len();
         loop {
-            let targets: Vec<ImportTarget> = imports.iter().map(|import| import.0).collect();
-            let names: Vec<(&str, Span, bool)> = imports
+            let targets: Vec<ImportTarget> = imports.iter().map(|(target, _)| *target).collect();
+            let names: Vec<(&str, Span)> = imports
                 .iter()
-                .map(|(_, name)| (name.as_str(), NOWHERE, false))
+                .map(|(_, name)| (name.as_str(), NOWHERE))
                 .collect();
             let mut lowering = Lowering::new(
                 &mut self.code,

@@ -64,12 +64,15 @@ impl<'a> Scope<'a> {
 
     /// The aliases and lets that are declared here.
     fn bindings(&self) -> impl Iterator<Item = &'a Identifier> {
-        let watched = self
-            .watched
+        let watched = if self.is_clause {
+            &[][..]
+        } else {
+            &self.watched[..]
+        };
+        watched
             .iter()
-            .filter(|_| !self.is_clause)
-            .map(|(identifier, _)| *identifier);
-        watched.chain(self.alias)
+            .map(|(identifier, _)| *identifier)
+            .chain(self.alias)
     }
 
     /// Where a name is declared as an alias or `let`.
@@ -102,25 +105,20 @@ impl<'a> Scopes<'a> {
                 .rev()
                 .enumerate()
                 .find_map(|(up, scope)| {
-                    let meaning = scope
-                        .names
-                        .get(name)
-                        .filter(|_| (scope.hidden == Some(name)) == is_hidden)?;
+                    let meaning = scope.names.get(name)?;
+                    if (scope.hidden == Some(name)) != is_hidden {
+                        return None;
+                    }
                     Some((up, *meaning, scope.repeated == Some(name)))
                 })?;
-        for scope in self
-            .stack
-            .iter_mut()
-            .rev()
-            .skip(up)
-            .take(1 + usize::from(repeated))
-        {
-            if let Some(watched) = scope
+        let declaring_scopes = if repeated { 2 } else { 1 };
+        for scope in self.stack.iter_mut().rev().skip(up).take(declaring_scopes) {
+            if let Some((_, is_used)) = scope
                 .watched
                 .iter_mut()
                 .find(|(identifier, _)| identifier.name == name)
             {
-                watched.1 = true;
+                *is_used = true;
             }
         }
         Some((up as u32, meaning))

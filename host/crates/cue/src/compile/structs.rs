@@ -12,12 +12,12 @@ use crate::syntax::ast::{self, Expression};
 
 impl<'c, 'a> Lowering<'c, 'a> {
     /// Lowers a file to a struct literal.
-    pub fn file(&mut self, file: &'a ast::File, imports: &[(&'a str, Span, bool)]) -> StructId {
+    pub fn file(&mut self, file: &'a ast::File, imports: &[(&'a str, Span)]) -> StructId {
         let mut scope = Scope {
             is_struct: true,
             ..Scope::default()
         };
-        for (index, (name, ..)) in imports.iter().enumerate() {
+        for (index, (name, _)) in imports.iter().enumerate() {
             scope.names.insert(name, Binding::Import(index));
         }
         let declarations: Vec<&ast::Declaration> = file.body().collect();
@@ -25,7 +25,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         if let Some(literal) = self.code.structs.get_mut(id.0 as usize) {
             literal.braces = false;
         }
-        for (index, (name, span, _)) in imports.iter().enumerate() {
+        for (index, (name, span)) in imports.iter().enumerate() {
             // As in `cue`, the package clause counts as a use of its name.
             let is_package = file.package().is_some_and(|package| package.name == *name);
             if !is_package && !self.used_imports.get(index).copied().unwrap_or(true) {
@@ -115,7 +115,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 }
             }
             ast::Declaration::Let(binding) => {
-                if let Some((0, Binding::Let(id))) = self.peek_let(&binding.name.name) {
+                if let Some(Binding::Let(id)) = self.innermost_binding(&binding.name.name) {
                     // In its own value, the name of a `let` refers to the `let` only if it has no
                     // other meaning.
                     self.scopes.hide(Some(&binding.name.name));
@@ -149,12 +149,12 @@ impl<'c, 'a> Lowering<'c, 'a> {
         }
     }
 
-    fn peek_let(&self, name: &str) -> Option<(u32, Binding<'a>)> {
+    fn innermost_binding(&self, name: &str) -> Option<Binding<'a>> {
         self.scopes
             .stack
             .last()
             .and_then(|scope| scope.names.get(name))
-            .map(|meaning| (0, *meaning))
+            .copied()
     }
 
     fn attributes(&mut self, attributes: &[ast::Attribute]) -> Option<Arc<[Text]>> {

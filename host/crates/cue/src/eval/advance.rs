@@ -165,7 +165,8 @@ impl Evaluator {
                 .is_some_and(|state| !state.tasks.is_empty())
         };
         self.resume_cycle(node);
-        let (mut passes, mut retried) = (0, Retried::default());
+        let mut passes = 0;
+        let mut retried = Retried::default();
         while has_tasks(self) {
             let mut progress = !self.schedule.assumptions.first.is_empty()
                 && self.run_broken_cycles(node, &mut retried)?;

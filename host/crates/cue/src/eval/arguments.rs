@@ -166,7 +166,8 @@ impl Evaluator {
             return self.value_tree(node);
         }
         let list = self.graph.node(node).kinds == Kinds::LIST;
-        let (mut out, mut stop) = (Vec::new(), OneOfMany::default());
+        let mut out = Vec::new();
+        let mut stop = OneOfMany::default();
         let wraps = parts != ElementUse::Read && self.tracer.is_active();
         for arc in self.ordered_arcs(node)? {
             let label = self.graph.node(arc).label;
@@ -213,7 +214,12 @@ impl Evaluator {
         wraps: bool,
     ) -> Run<Result<Value, NoValue>> {
         self.ensure(part)?;
-        let value = match decided_list(&self.graph, part).filter(|_| is_element) {
+        let nested_list = if is_element {
+            decided_list(&self.graph, part)
+        } else {
+            None
+        };
+        let value = match nested_list {
             Some(nested) => stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || {
                 self.tracer.read(&self.graph, self.graph.deref(part));
                 self.tracer.read(&self.graph, nested);
@@ -226,7 +232,8 @@ impl Evaluator {
         {
             return Ok(Err(NoValue::Unknown));
         }
-        let (graph, tracer) = (&self.graph, &self.tracer);
+        let graph = &self.graph;
+        let tracer = &self.tracer;
         Ok(match value {
             Ok(value) => Ok(passed_through(graph, tracer, part, value, parts)),
             Err(NoValue::Bottom(bottom)) if graph.code_of(bottom).is_final() => value,
@@ -261,13 +268,13 @@ impl Evaluator {
         }
         for (index, parameter) in (1..operands.count).zip(function.parameters) {
             let operand = self.program.code.operand(operands, index);
-            nodes.push(match parameter.loose {
-                true => match self.eval(operand, env, at)? {
-                    Operand::Node(node) => Some(node),
-                    _ => None,
-                },
-                false => None,
-            });
+            if parameter.loose
+                && let Operand::Node(node) = self.eval(operand, env, at)?
+            {
+                nodes.push(Some(node));
+            } else {
+                nodes.push(None);
+            }
         }
         Ok(nodes)
     }
@@ -300,9 +307,11 @@ impl Evaluator {
         }
         let list = self.graph.node(node).kinds == Kinds::LIST;
         let mut fields = Vec::new();
-        let (mut unread, mut stop) = (None, OneOfMany::default());
+        let mut unread = None;
+        let mut stop = OneOfMany::default();
         for arc in self.ordered_arcs(node)? {
-            let (label, presence) = (self.graph.node(arc).label, self.graph.node(arc).presence);
+            let label = self.graph.node(arc).label;
+            let presence = self.graph.node(arc).presence;
             if presence == Presence::Required && label.is_regular() {
                 let bottom = self.bottom(
                     ErrorCode::Incomplete,
@@ -411,7 +420,9 @@ fn decided_list(graph: &Graph, node: Node) -> Option<Node> {
 /// one that refers to an attribute, unless a copy would lose fields.
 fn is_more_than_data(graph: &Graph, tracer: &Tracer, part: Node) -> bool {
     let mut stack = vec![part];
-    let (mut more, mut has_attribute, mut loses_fields) = (false, false, false);
+    let mut more = false;
+    let mut has_attribute = false;
+    let mut loses_fields = false;
     while let Some(node) = stack.pop() {
         let node = graph.deref(node);
         if graph.has(node, Flags::HOSTED) {

@@ -62,7 +62,7 @@ impl Caller<'_> {
             Failure::incomplete("an argument is not known yet")
         })?;
         let subject = self.subject();
-        self.probe(constraint, (value, true), |eval, probe| {
+        self.probe(constraint, value, true, |eval, probe| {
             let result = meets(eval, probe, demand)?;
             if result.is_ok()
                 && let Some(subject) = subject
@@ -85,7 +85,8 @@ impl Caller<'_> {
     fn probe<T>(
         &mut self,
         constraint: Node,
-        (value, is_given): (Value, bool),
+        value: Value,
+        is_given: bool,
         judge: impl FnOnce(&mut Evaluator, Node) -> Run<Result<T, Failure>>,
     ) -> Result<T, Failure> {
         let eval = &mut *self.eval;
@@ -143,7 +144,7 @@ impl Host for Caller<'_> {
         let result = if demand != Demand::Consistent && self.has_given_data() {
             self.accepts_given(constraint, value.clone(), demand)
         } else {
-            self.probe(constraint, (value.clone(), false), |eval, probe| {
+            self.probe(constraint, value.clone(), false, |eval, probe| {
                 meets(eval, probe, demand)
             })
         };
@@ -231,7 +232,7 @@ impl Host for Caller<'_> {
             (Arc::from("x"), x.clone()),
             (Arc::from("y"), y.clone()),
         ]);
-        let is_less = self.probe(comparator, (pair, false), is_less)?;
+        let is_less = self.probe(comparator, pair, false, is_less)?;
         self.is_unknown |= is_less.is_none();
         is_less.ok_or_else(|| Failure::incomplete("the order is not known yet"))
     }
@@ -315,7 +316,8 @@ fn one_level(eval: &mut Evaluator, handle: Node) -> Run<Result<Value, Failure>> 
             }));
         }
     };
-    let (graph, kinds) = (&eval.graph, eval.graph.kinds(node));
+    let graph = &eval.graph;
+    let kinds = eval.graph.kinds(node);
     if graph.has(node, Flags::OPEN_ENDED | Flags::UNKNOWN) {
         return unknown(kinds);
     }

@@ -94,9 +94,12 @@ impl Evaluator {
             && data.bottom == BottomId::NONE
             && !self.graph.has(node, Flags::UNKNOWN)
             && !self.graph.has_structure(node);
-        Ok(data
-            .scalar
-            .filter(|_| is_final)
-            .inspect(|_| self.tracer.read(&self.graph, node)))
+        if !is_final {
+            return Ok(None);
+        }
+        if data.scalar.is_some() {
+            self.tracer.read(&self.graph, node);
+        }
+        Ok(data.scalar)
     }
 }

@@ -36,7 +36,9 @@ impl Evaluator {
             return Ok(Yield::Frames(Vec::new()));
         };
         let mut frames = vec![env];
-        let (mut unknown, mut stop, mut bottom) = (Vec::new(), OneOfMany::default(), None);
+        let mut unknown = Vec::new();
+        let mut stop = OneOfMany::default();
+        let mut bottom = None;
         for (passed, clause) in comprehension.clauses.iter().enumerate() {
             let mut next = Vec::new();
             for frame in frames {
@@ -322,7 +324,8 @@ impl Evaluator {
         };
         let mut out: Vec<(Slot, FrameId)> = Vec::new();
         let mut rest = None;
-        let (mut stop, mut unknown) = (None, false);
+        let mut stop = None;
+        let mut unknown = false;
         for element in elements {
             match element {
                 Element::Value(slot) => out.push((*slot, conjunct.env)),
@@ -439,7 +442,8 @@ impl Evaluator {
         else {
             return Ok(());
         };
-        let (label, presence) = (*label, *presence);
+        let label = *label;
+        let presence = *presence;
         let text = match self.eval_as(Kinds::STRING, label, env, node)? {
             Operand::Scalar(Scalar::Text(text)) => text,
             Operand::Unknown(_) => {

@@ -213,7 +213,8 @@ impl Evaluator {
         self.note_conjunct(node, conjunct);
         let data = self.graph.node_mut(node);
         data.conjuncts.push(conjunct);
-        let (parent, is_new) = (data.parent, data.phase == Phase::New);
+        let parent = data.parent;
+        let is_new = data.phase == Phase::New;
         if is_new
             && self.tracer.is_active()
             && self.graph.has(parent, Flags::BODY)
@@ -433,7 +434,8 @@ fn is_duplicate(graph: &Graph, node: Node, conjunct: Conjunct, now: Clock) -> bo
 /// Whether the conjunct that a node has just taken is a constraint on a scalar that it has already.
 /// A definition that is used twice declares each field twice, which matters only for closedness.
 fn repeats_scalar(graph: &Graph, node: Node, conjunct: Conjunct) -> bool {
-    let (code, data) = (graph.code(), graph.node(node));
+    let code = graph.code();
+    let data = graph.node(node);
     let place = |info: InfoId| (graph.info(info).cycle, graph.info(info).within);
     let same = |other: &Conjunct| {
         (other.expr, other.env) == (conjunct.expr, conjunct.env)

@@ -59,15 +59,12 @@ impl Evaluator {
             return self.unify_branch(node, conjunct, branch, mode);
         }
         let state = self.graph.state_mut(node);
-        let known = state
+        let mut known = state
             .disjunctions
             .iter()
             .map(|other| (other.expr, other.env))
             .chain(state.decided.iter().map(|mark| (mark.expr, mark.env)));
-        if !known
-            .into_iter()
-            .any(|other| other == (conjunct.expr, conjunct.env))
-        {
+        if !known.any(|other| other == (conjunct.expr, conjunct.env)) {
             state::push_lean(&mut state.disjunctions, conjunct);
             self.graph
                 .timeline

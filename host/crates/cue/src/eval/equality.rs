@@ -14,7 +14,8 @@ impl Evaluator {
     }
 
     fn identical_inside(&mut self, a: Node, b: Node) -> Run<bool> {
-        let (a, b) = (self.graph.deref(a), self.graph.deref(b));
+        let a = self.graph.deref(a);
+        let b = self.graph.deref(b);
         if a == b {
             return Ok(true);
         }
@@ -23,8 +24,10 @@ impl Evaluator {
         for node in [a, b] {
             self.try_settle(node)?;
         }
-        let (a, b) = (self.graph.deref(a), self.graph.deref(b));
-        let (x, y) = (self.graph.node(a), self.graph.node(b));
+        let a = self.graph.deref(a);
+        let b = self.graph.deref(b);
+        let x = self.graph.node(a);
+        let y = self.graph.node(b);
         if x.kinds != y.kinds
             || x.arcs.len() != y.arcs.len()
             || (x.bottom != BottomId::NONE) != (y.bottom != BottomId::NONE)
@@ -53,7 +56,8 @@ impl Evaluator {
                 .state(node)
                 .map_or_else(Vec::new, |state| state.disjuncts.to_vec())
         };
-        let (left, right) = (of(a), of(b));
+        let left = of(a);
+        let right = of(b);
         if left.len() != right.len() {
             return Ok(false);
         }
@@ -96,11 +100,9 @@ impl Evaluator {
             if self.graph.is_final(bottom) {
                 return Ok(Err(bottom));
             }
-            incomplete = if incomplete == BottomId::NONE {
-                bottom
-            } else {
-                incomplete
-            };
+            if incomplete == BottomId::NONE {
+                incomplete = bottom;
+            }
         }
         if incomplete != BottomId::NONE {
             return Ok(Err(incomplete));
@@ -112,8 +114,10 @@ impl Evaluator {
                 (Operand::Scalar(p), Operand::Scalar(q))
                     if self.graph.scalars.compare(p, q) == Some(std::cmp::Ordering::Equal) => {}
                 (Operand::Node(p), Operand::Node(q)) => {
-                    let (p, q) = (self.graph.deref(p), self.graph.deref(q));
-                    let (left, right) = (self.graph.data_arcs(p), self.graph.data_arcs(q));
+                    let p = self.graph.deref(p);
+                    let q = self.graph.deref(q);
+                    let left = self.graph.data_arcs(p);
+                    let right = self.graph.data_arcs(q);
                     if self.graph.node(p).kinds != self.graph.node(q).kinds
                         || left.len() != right.len()
                     {
@@ -173,11 +177,9 @@ impl Evaluator {
             if self.graph.is_final(found) {
                 return Ok(found);
             }
-            incomplete = if incomplete == BottomId::NONE {
-                found
-            } else {
-                incomplete
-            };
+            if incomplete == BottomId::NONE {
+                incomplete = found;
+            }
         }
         Ok(incomplete)
     }

@@ -88,7 +88,8 @@ impl Evaluator {
 
     /// Whether an unknown node will have a value, provided that the evaluation succeeds at all.
     pub(super) fn is_sure_to_exist(&mut self, node: Node) -> Run<bool> {
-        let (mut open, mut seen) = (vec![node], Set::default());
+        let mut open = vec![node];
+        let mut seen = Set::default();
         while let Some(node) = open.pop() {
             let node = self.read_answered(node)?;
             if !seen.insert(node) {
@@ -103,7 +104,10 @@ impl Evaluator {
             if is_quiet && !self.is_unconstrained(node, source.map(|(expr, _)| expr)) {
                 return Ok(false);
             }
-            let Some((expr, env)) = source.filter(|_| is_quiet) else {
+            if !is_quiet {
+                continue;
+            }
+            let Some((expr, env)) = source else {
                 continue;
             };
             open.extend(self.calls.members.originals.get(&expr));
@@ -112,7 +116,9 @@ impl Evaluator {
                     Target::Node(piece, _) => {
                         let is_known = matches!(self.value_of(piece)?, Operand::Scalar(_))
                             && !self.graph.has(self.graph.deref(piece), Flags::UNKNOWN);
-                        open.extend((!is_known).then_some(piece));
+                        if !is_known {
+                            open.push(piece);
+                        }
                     }
                     Target::Scalar(_) => {}
                     Target::Unknown(..) | Target::Bottom(_) => return Ok(false),
@@ -124,7 +130,8 @@ impl Evaluator {
 
     /// Whether a node is unknown only because of attributes that every object has.
     fn comes_from_attributes(&self, node: Node) -> bool {
-        let (trace, traces) = (self.graph.node(node).trace, &self.tracer.traces);
+        let trace = self.graph.node(node).trace;
+        let traces = &self.tracer.traces;
         let questions = traces.questions(traces.get(trace).asks);
         let is_attribute = |id: &QuestionId| {
             self.questions.get(*id).is_some_and(|question| {

@@ -81,10 +81,8 @@ impl Evaluator {
                 Ok(false)
             }
             Expr::Bound { operator, operand } => {
-                let (scalar, value) = (
-                    self.graph.node(node).scalar,
-                    Scalar::literal(self.program.code.expr(operand)),
-                );
+                let scalar = self.graph.node(node).scalar;
+                let value = Scalar::literal(self.program.code.expr(operand));
                 Ok(scalar.zip(value).is_some_and(|(scalar, value)| {
                     !bounds::satisfies(
                         &mut self.graph,
@@ -159,7 +157,7 @@ impl Evaluator {
         // the field is set, in which case its struct fails with any branch.
         let is_arbitrary =
             self.graph.node(arc).presence != Presence::Member && self.graph.is_final(data.bottom);
-        Ok(data.scalar.filter(|_| !is_arbitrary))
+        Ok(if is_arbitrary { None } else { data.scalar })
     }
 
     fn conflicts_node(
@@ -253,7 +251,8 @@ impl Evaluator {
             }
             return Ok((scalar, self.graph.node(self.graph.deref(field)).kinds));
         }
-        let (mut scalar, mut kinds) = (None, Kinds::TOP);
+        let mut scalar = None;
+        let mut kinds = Kinds::TOP;
         for conjunct in conjuncts
             .iter()
             .filter(|conjunct| !self.graph.info(conjunct.info).conditional)
@@ -329,12 +328,13 @@ impl Evaluator {
         expr: ExprId,
         disjunction: Conjunct,
     ) -> Option<BottomId> {
-        let scalar = self
-            .graph
-            .node(node)
-            .scalar
-            .filter(|_| !matches!(self.program.code.expr(expr), Expr::Bound { .. }))?;
-        let (kind, mut open, mut found) = (self.graph.scalars.kind(scalar), vec![expr], Vec::new());
+        let scalar = self.graph.node(node).scalar?;
+        if matches!(self.program.code.expr(expr), Expr::Bound { .. }) {
+            return None;
+        }
+        let kind = self.graph.scalars.kind(scalar);
+        let mut open = vec![expr];
+        let mut found = Vec::new();
         while let Some(expr) = open.pop() {
             match self.program.code.expr(expr) {
                 _ if !self.program.code.possible_kinds(expr).intersects(kind) => return None,

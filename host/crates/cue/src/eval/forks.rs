@@ -41,7 +41,8 @@ impl Evaluator {
         let mut known = Vec::new();
         let mut failed = Vec::new();
         // A struct or a list can be chosen before all of it is known, but no other value can.
-        let (mut unfinished, mut is_needed) = (OneOfMany::default(), false);
+        let mut unfinished = OneOfMany::default();
+        let mut is_needed = false;
         let mut assumed = Vec::new();
         for fork in &forks.live {
             let before = unfinished.all.len();
@@ -107,9 +108,9 @@ impl Evaluator {
             state.forks = None;
             return Ok(true);
         }
-        failed
-            .into_iter()
-            .for_each(|bottom| self.note_swallowed(bottom));
+        for bottom in failed {
+            self.note_swallowed(bottom);
+        }
         // In `*("a" & x) | "b"`, an unknown `x` may rule out the default.
         let is_provisional = |fork: &Node| {
             let data = self.graph.node(self.graph.deref(*fork));
@@ -209,7 +210,9 @@ impl Evaluator {
                 if errors::is_conflict(&self.graph, bottom) {
                     return Ok(Some(bottom));
                 }
-                open.extend((depth < CONFLICT_DEPTH).then_some((arc, depth + 1)));
+                if depth < CONFLICT_DEPTH {
+                    open.push((arc, depth + 1));
+                }
             }
         }
         Ok(None)

@@ -107,7 +107,8 @@ impl Evaluator {
             return Ok(Some(shadow));
         }
         let data = self.graph.node(node);
-        let (parent, label) = (data.parent, data.label);
+        let parent = data.parent;
+        let label = data.label;
         let shadow = self.graph.new_node(parent, label, Presence::Member);
         self.graph.set(shadow, Flags::FORCE_SEALED);
         let conjuncts = self.graph.node(node).conjuncts.clone();
@@ -308,7 +309,8 @@ impl Evaluator {
     /// The operand of `(#A & {…})...` is evaluated on its own only to check its fields. The hosted
     /// nodes that get answers are their copies in the struct around it.
     fn is_in_opened_operand(&self, owner: Node) -> bool {
-        let (graph, opened) = (&self.graph, &self.memo.opened);
+        let graph = &self.graph;
+        let opened = &self.memo.opened;
         !opened.is_empty()
             && graph
                 .ancestors(owner)
@@ -520,7 +522,10 @@ impl Evaluator {
         // not use the values that they had without the answer.
         self.graph.state_mut(node).leaves = ThinVec::new();
         let data = self.graph.node(node);
-        let (parent, label, presence, trace) = (data.parent, data.label, data.presence, data.trace);
+        let parent = data.parent;
+        let label = data.label;
+        let presence = data.presence;
+        let trace = data.trace;
         let flags = data.flags & (Flags::TEMPLATE | Flags::FORCE_SEALED | Flags::REFERENCE);
         let mut conjuncts = data.conjuncts.clone();
         conjuncts.push(conjunct);

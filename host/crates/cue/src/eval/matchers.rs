@@ -55,7 +55,8 @@ impl Evaluator {
         full: bool,
     ) -> Run<()> {
         let mut nodes = Vec::new();
-        for index in 1 + u32::from(full)..operands.count {
+        let first_argument = if full { 2 } else { 1 };
+        for index in first_argument..operands.count {
             let target = self.inline_node(
                 self.program.code.operand(operands, index),
                 conjunct.env,
@@ -164,7 +165,7 @@ impl Evaluator {
             Check::Match(core, arguments) => match (core, &**arguments) {
                 (Core::MatchN, [count, list]) => self.check_match_n(*count, *list, value),
                 (Core::MatchIf, [condition, then, otherwise]) => {
-                    self.check_match_if(*condition, (*then, *otherwise), value)
+                    self.check_match_if(*condition, *then, *otherwise, value)
                 }
                 _ => Ok(Verdict::Satisfied),
             },
@@ -182,7 +183,10 @@ impl Evaluator {
         let constraints = self
             .graph
             .data_arcs(self.graph.default_node(list).unwrap_or(list));
-        let (mut matched, mut open, mut undecided, mut cause) = (0, 0, 0, TraceId::NONE);
+        let mut matched = 0;
+        let mut open = 0;
+        let mut undecided = 0;
+        let mut cause = TraceId::NONE;
         let data = self.as_data(value)?;
         for constraint in &constraints {
             match self.unification(*constraint, value, data)? {
@@ -220,7 +224,8 @@ impl Evaluator {
     fn check_match_if(
         &mut self,
         condition: Node,
-        (then, otherwise): (Node, Node),
+        then: Node,
+        otherwise: Node,
         value: Node,
     ) -> Run<Verdict> {
         let data = self.as_data(value)?;

@@ -85,8 +85,12 @@ impl Evaluator {
 
     /// Notes the error of a reference to a field that a struct lacks.
     pub(super) fn note_absent(&mut self, whole: Node, expr: ExprId, error: BottomId) {
-        let (graph, missing) = (&self.graph, &mut self.missing);
-        let Some(data) = graph.bottom_data(error).filter(|_| missing.is_active) else {
+        let graph = &self.graph;
+        let missing = &mut self.missing;
+        if !missing.is_active {
+            return;
+        }
+        let Some(data) = graph.bottom_data(error) else {
             return;
         };
         match (&data.reason, graph.code().expr(expr)) {
@@ -110,14 +114,16 @@ impl Evaluator {
         if self.missing.required.is_empty() && self.missing.tags.is_empty() {
             return Ok(());
         }
-        let (graph, data) = (&self.graph, self.graph.node(node));
+        let graph = &self.graph;
+        let data = self.graph.node(node);
         let field = versions::canonical(graph, node);
-        let (is_scalar, is_composite) = (data.scalar.is_some(), graph.is_composite(node));
+        let is_scalar = data.scalar.is_some();
+        let is_composite = graph.is_composite(node);
         let has_value = is_scalar || is_composite || graph.default_of(node).is_some();
         let tag = self.missing.tags.get(&field).copied();
-        self.missing
-            .optional_tags
-            .extend(tag.filter(|_| has_value && field == node));
+        if has_value && field == node {
+            self.missing.optional_tags.extend(tag);
+        }
         let has_elements = graph.state(node).and_then(|state| state.list.as_ref());
         if data.bottom != BottomId::NONE
             || data.presence != Presence::Member
@@ -197,7 +203,8 @@ impl Evaluator {
         if !is_tag && !self.missing.required.contains(&field) {
             return Ok(None);
         }
-        for copy in Vec::from_iter(self.graph.ancestors(field).skip(1)) {
+        let enclosing: Vec<Node> = self.graph.ancestors(field).skip(1).collect();
+        for copy in enclosing {
             for whole in requirements::targets(&self.graph, copy) {
                 if !is_tag && self.graph.is_definition(whole) {
                     continue;
@@ -267,11 +274,15 @@ impl Evaluator {
     }
 
     fn tested_input(&mut self, node: Node) -> Option<Node> {
-        let (graph, data) = (&self.graph, self.graph.node(node));
+        let graph = &self.graph;
+        let data = self.graph.node(node);
         let Some(&input) = self.missing.lacking.get(&node) else {
-            let unchecked = self.missing.unchecked.get(&node).copied();
-            let unchecked = unchecked.filter(|_| graph.has(node, Flags::INLINE));
-            return unchecked.or_else(|| self.input_behind(data.bottom));
+            if graph.has(node, Flags::INLINE)
+                && let Some(unchecked) = self.missing.unchecked.get(&node)
+            {
+                return Some(*unchecked);
+            }
+            return self.input_behind(data.bottom);
         };
         let is_same_field = self.missing.tags.contains_key(&node)
             && (graph.is_definition(input)

@@ -168,7 +168,9 @@ impl Evaluator {
     ) -> Run<Operand> {
         let mut out: Vec<u8> = Vec::with_capacity(TYPICAL_TEXT);
         let printable = Kinds::BOOL | Kinds::NUMBER | Kinds::STRING | Kinds::BYTES;
-        let (mut unknown, mut bottom, mut stop) = (false, None, None);
+        let mut unknown = false;
+        let mut bottom = None;
+        let mut stop = None;
         for index in 0..pieces.count {
             let piece = self.program.code.operand(pieces, index);
             match self.eval_as(printable, piece, env, at) {
@@ -309,7 +311,8 @@ impl Evaluator {
                 )));
             }
         };
-        let (low, high) = (ends[0].unwrap_or(0), ends[1].unwrap_or(length as i64));
+        let low = ends[0].unwrap_or(0);
+        let high = ends[1].unwrap_or(length as i64);
         let range = match (usize::try_from(low), usize::try_from(high)) {
             (Ok(low), Ok(high)) if low <= high && high <= length => low..high,
             _ => {

@@ -184,7 +184,8 @@ impl Evaluator {
         b: Operand,
         at: Node,
     ) -> Operand {
-        let (left, right) = (self.graph.kinds_of(a), self.graph.kinds_of(b));
+        let left = self.graph.kinds_of(a);
+        let right = self.graph.kinds_of(b);
         let kinds = unknowns::result_kinds(operator, left, right);
         let reason = match (operator, b) {
             _ if kinds.is_empty() => Reason::Operands(
@@ -212,21 +213,18 @@ impl Evaluator {
         &mut self,
         expr: ExprId,
         operator: Operator,
-        a: (Operand, ExprId),
-        b: (Operand, ExprId),
+        (a, left): (Operand, ExprId),
+        (b, right): (Operand, ExprId),
         at: Node,
     ) -> Run<Operand> {
         let composite =
             |val: Operand| matches!(val, Operand::Node(node) if self.graph.is_composite(node));
         let concrete = |val: Operand| matches!(val, Operand::Scalar(_)) || composite(val);
-        if matches!(operator, Operator::Equal | Operator::NotEqual)
-            && concrete(a.0)
-            && concrete(b.0)
-        {
-            let equal = match (a.0, b.0) {
+        if matches!(operator, Operator::Equal | Operator::NotEqual) && concrete(a) && concrete(b) {
+            let equal = match (a, b) {
                 (Operand::Node(_), Operand::Node(_))
                     if self.tracer.is_active()
-                        && (self.has_unknown_part(a.0)? || self.has_unknown_part(b.0)?) =>
+                        && (self.has_unknown_part(a)? || self.has_unknown_part(b)?) =>
                 {
                     return Ok(Operand::Unknown(Kinds::BOOL));
                 }
@@ -247,7 +245,7 @@ impl Evaluator {
             )));
         }
         // An operand that is not concrete makes the result incomplete, whatever its kinds are.
-        for (val, operand) in [a, b] {
+        for (val, operand) in [(a, left), (b, right)] {
             let Operand::Node(node) = val else { continue };
             if !self.graph.is_composite(node) {
                 return Ok(self.not_concrete(node, operand, at));
@@ -257,7 +255,7 @@ impl Evaluator {
                 return Ok(Operand::Bottom(bottom));
             }
         }
-        Ok(self.invalid_operands(expr, operator, a.0, b.0, at))
+        Ok(self.invalid_operands(expr, operator, a, b, at))
     }
 
     /// `x == _|_` and `x != _|_`: whether x is an error.
@@ -348,7 +346,8 @@ impl Evaluator {
             Err(Stop::Wait(wait))
                 if self.graph.is_struct(node) && self.graph.error_code(node).is_none() =>
             {
-                let (node, mut parts) = (self.graph.deref(node), OneOfMany::default());
+                let node = self.graph.deref(node);
+                let mut parts = OneOfMany::default();
                 parts.offer(wait, node.0);
                 self.await_errors(node, parts)?;
                 self.record(node, Seen::Valid);
@@ -435,15 +434,10 @@ impl Evaluator {
         // A field of the data exists whatever the rules for it say, and those are reported there.
         let is_trial = self.graph.checks_given_data && self.graph.has(node, Flags::BINDING)
             || self.graph.finality.tracks_skipped_code && self.graph.has(node, Flags::INLINE);
-        match is_trial
-            .then(|| undecided::cause(&self.graph, &mut self.tracer, node))
-            .flatten()
-        {
-            Some(cause) => {
-                self.tracer.add_read(cause);
-                Operand::Unknown(self.graph.kinds(node))
-            }
-            None => Operand::Node(node),
+        if is_trial && let Some(cause) = undecided::cause(&self.graph, &mut self.tracer, node) {
+            self.tracer.add_read(cause);
+            return Operand::Unknown(self.graph.kinds(node));
         }
+        Operand::Node(node)
     }
 }

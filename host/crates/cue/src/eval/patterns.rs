@@ -190,11 +190,9 @@ impl Evaluator {
         let Some(state) = self.graph.state(node) else {
             return true;
         };
-        let (bounds, validators, disjuncts) = (
-            state.bounds.clone(),
-            state.validators.clone(),
-            state.disjuncts.clone(),
-        );
+        let bounds = state.bounds.clone();
+        let validators = state.validators.clone();
+        let disjuncts = state.disjuncts.clone();
         if bounds
             .into_iter()
             .any(|bound| !bounds::satisfies(&mut self.graph, &mut self.budget, scalar, bound))
@@ -247,7 +245,8 @@ impl Evaluator {
     /// Fails an optional field that its struct does not allow. That is no error of the struct, but
     /// the field can never be set.
     pub(crate) fn refuse_if_closed(&mut self, field: Node) {
-        let (node, label) = (self.graph.node(field).parent, self.graph.node(field).label);
+        let node = self.graph.node(field).parent;
+        let label = self.graph.node(field).label;
         // As in `cue`, a struct that is only a constraint is not checked.
         let is_present = self
             .graph

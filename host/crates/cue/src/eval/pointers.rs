@@ -60,7 +60,8 @@ impl Evaluator {
     /// Resolves a reference without asking the host. A part of an attribute gets an empty node,
     /// since it may be unknown or absent.
     fn resolve_place(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Target> {
-        let (mut root, mut labels) = (expr, Vec::new());
+        let mut root = expr;
+        let mut labels = Vec::new();
         while let Some((base, label)) = self.last_step(root, env, at)? {
             root = base;
             labels.push((base, label));

@@ -230,14 +230,10 @@ impl Evaluator {
         }
         let list = match self.argument(Kinds::LIST, argument, conjunct.env, node)? {
             Operand::Node(list) => list,
-            other @ (Operand::Unknown(_) | Operand::Bottom(_)) => {
-                let other = if matches!(other, Operand::Unknown(_)) {
-                    Operand::Unknown(Kinds::TOP)
-                } else {
-                    other
-                };
-                return self.unify_operand(node, other, conjunct);
+            Operand::Unknown(_) => {
+                return self.unify_operand(node, Operand::Unknown(Kinds::TOP), conjunct);
             }
+            error @ Operand::Bottom(_) => return self.unify_operand(node, error, conjunct),
             Operand::Scalar(_) => {
                 let reason = Reason::Text("`and` and `or` need a list".into());
                 self.fail_at(ErrorCode::Eval, node, reason, conjunct.expr);

@@ -51,9 +51,10 @@ impl Evaluator {
         // A replay can need values that nothing else has asked for.
         let mut awaited = Set::default();
         while !self.recheck.waiting.is_empty() && !self.questions.any_open() {
-            let (waiting, before) = (std::mem::take(&mut self.recheck.waiting), awaited.len());
+            let waiting = std::mem::take(&mut self.recheck.waiting);
+            let before = awaited.len();
             awaited.extend(waiting.keys().copied());
-            let mut positions = Vec::from_iter(waiting.into_values().flatten());
+            let mut positions: Vec<_> = waiting.into_values().flatten().collect();
             positions.sort_unstable();
             if awaited.len() == before {
                 let first = positions.into_iter().find_map(|at| self.outdated(at));
@@ -140,7 +141,9 @@ impl Evaluator {
     ) -> Run<Verdict> {
         let is_direct = lets.is_empty();
         let around = self.graph.ancestors(user.reader);
-        let around = Vec::from_iter(around.take_while(|at| self.graph.has(*at, Flags::BINDING)));
+        let around: Vec<_> = around
+            .take_while(|at| self.graph.has(*at, Flags::BINDING))
+            .collect();
         let mut best = self.judge_clause(outdated, user, is_direct)?;
         for binding in around {
             if best == Verdict::Harmless {
@@ -193,15 +196,15 @@ impl Evaluator {
         let (Some(TaskCode::Comprehension(id)), node) = (clause.code, clause.reader) else {
             return Ok(Verdict::Wrong);
         };
-        let rule = (self.log.iterations).rule_of(&self.graph, node, id, clause.frame);
+        let rule = self
+            .log
+            .iterations
+            .rule_of(&self.graph, node, id, clause.frame);
         // A struct with an error has no result to compare with.
-        let Some(rule) = rule.filter(|_| self.graph.error_code(node).is_none()) else {
-            let is_own = self.is_changed_by(outdated, id, None);
-            return Ok(if is_own {
-                Verdict::Harmless
-            } else {
-                Verdict::Wrong
-            });
+        let rule = match rule {
+            Some(rule) if self.graph.error_code(node).is_none() => rule,
+            _ if self.is_changed_by(outdated, id, None) => return Ok(Verdict::Harmless),
+            _ => return Ok(Verdict::Wrong),
         };
         self.replay_once(rule)?;
         let frame = if is_direct { clause.frame } else { rule.env };
@@ -263,9 +266,10 @@ impl Evaluator {
         let Outdated { read, changed } = outdated;
         let effect = self.effects.of(changed).first();
         let is_unknown = self.is_unknown_now(changed);
-        let skipped = effect
-            .filter(|_| is_unknown)
-            .map(|id| self.effects.cause_of(*id).at);
+        let skipped = match effect {
+            Some(id) if is_unknown => Some(self.effects.cause_of(*id).at),
+            _ => None,
+        };
         let mut error = read.error(&self.graph, changed, skipped);
         if matches!(verdict, Verdict::OtherIterations(id) if self.is_changed_by(outdated, id, None))
         {

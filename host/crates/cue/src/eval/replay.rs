@@ -70,23 +70,30 @@ impl<'e> Replay<'e> {
         let Some(code) = program.code.comprehension(rule.id) else {
             return Ok(Replayed::Incomplete);
         };
-        let (old, env) = (self.eval.log.iterations.of(rule), self.copy_of(rule.env));
+        let old = self.eval.log.iterations.of(rule);
+        let env = self.copy_of(rule.env);
         let mut by_keys: Map<Vec<Label>, Vec<Iteration>> = Map::default();
         for iteration in &old {
             let keys = keys(&self.eval.graph, iteration.0, rule.env);
             by_keys.entry(keys).or_default().push(*iteration);
         }
-        let (mut changes, mut kept) = (Box::<Changes>::default(), Set::default());
+        let mut changes = Box::<Changes>::default();
+        let mut kept = Set::default();
         let candidates = self.candidates(rule.node, rule.id, env)?;
         for new in &candidates {
             let runs_again = (new.is_certain || !self.eval.recheck.refuses_unknowns)
                 && new.stop.is_none_or(|stop| self.tolerates(rule.node, stop));
             let mut has_run = false;
             // An iteration that has stopped at an unknown stands for all that may follow from it.
-            for start in Vec::from_iter(frames(&self.eval.graph, new.frame, env).chain([env])) {
+            let starts: Vec<FrameId> = frames(&self.eval.graph, new.frame, env)
+                .chain([env])
+                .collect();
+            for start in starts {
                 let similar = by_keys.get(&keys(&self.eval.graph, start, env));
                 for &(frame, _) in similar.into_iter().flatten() {
-                    kept.extend(runs_again.then_some(frame));
+                    if runs_again {
+                        kept.insert(frame);
+                    }
                     if self.same_variables(frame, rule.env, start)? {
                         has_run = true;
                     } else {
@@ -125,11 +132,14 @@ impl<'e> Replay<'e> {
 
     /// Operands and `let`s are cached by frame, so in a copy they are evaluated again.
     fn copy_of(&mut self, env: FrameId) -> FrameId {
-        let (graph, copies) = (&mut self.eval.graph, &mut self.eval.recheck.frames);
-        let all = Vec::from_iter(frames(graph, env, FrameId::NONE));
+        let graph = &mut self.eval.graph;
+        let copies = &mut self.eval.recheck.frames;
+        let all: Vec<_> = frames(graph, env, FrameId::NONE).collect();
         all.into_iter().rev().fold(FrameId::NONE, |up, at| {
             let frame = graph.frame(at);
-            *(copies.entry(at)).or_insert_with(|| graph.push_frame(up, frame.node, frame.label))
+            *copies
+                .entry(at)
+                .or_insert_with(|| graph.push_frame(up, frame.node, frame.label))
         })
     }
 
@@ -150,7 +160,8 @@ impl<'e> Replay<'e> {
             is_certain: true,
             stop: None,
         };
-        let (mut open, mut stopped) = (vec![first], Vec::new());
+        let mut open = vec![first];
+        let mut stopped = Vec::new();
         for clause in program
             .code
             .comprehension(id)
@@ -187,7 +198,8 @@ impl<'e> Replay<'e> {
         frame: FrameId,
         next: &mut Vec<FrameId>,
     ) -> Run<bool> {
-        let (source, graph) = (self.eval.eval(source, frame, node)?, &mut self.eval.graph);
+        let source = self.eval.eval(source, frame, node)?;
+        let graph = &mut self.eval.graph;
         match source {
             Operand::Node(over) if graph.is_struct(over) => {
                 for arc in graph.data_arcs(graph.deref(over)) {
@@ -203,14 +215,16 @@ impl<'e> Replay<'e> {
     fn same_variables(&mut self, old: FrameId, env: FrameId, new: FrameId) -> Run<bool> {
         let graph = &self.eval.graph;
         let both = frames(graph, old, env).zip(frames(graph, new, FrameId::NONE));
-        let mut pairs =
-            Vec::from_iter(both.map(|(a, b)| (graph.frame(a).node, graph.frame(b).node)));
+        let mut pairs: Vec<_> = both
+            .map(|(a, b)| (graph.frame(a).node, graph.frame(b).node))
+            .collect();
         while let Some((old, new)) = pairs.pop() {
             let graph = &self.eval.graph;
             if graph.deref(old) == graph.deref(new) || attributes::is_only_declared(graph, old) {
                 continue;
             }
-            let (old, new) = (self.settled(old)?, self.settled(new)?);
+            let old = self.settled(old)?;
+            let new = self.settled(new)?;
             let graph = &self.eval.graph;
             match (Summary::of(graph, old), Summary::of(graph, new)) {
                 (Summary::Scalar(a), Summary::Scalar(b)) if graph.scalars.same(a, b) => {}
@@ -384,7 +398,8 @@ impl<'e> Replay<'e> {
     fn has_value(&mut self, node: Node, value: Node) -> Run<bool> {
         let mut pairs = vec![(node, value)];
         while let Some((node, value)) = pairs.pop() {
-            let (own, other) = (self.settled(node)?, self.settled(value)?);
+            let own = self.settled(node)?;
+            let other = self.settled(value)?;
             let graph = &self.eval.graph;
             let is_concrete = graph.node(graph.deref(node)).scalar.is_some();
             let holds = match (Summary::of(graph, own), Summary::of(graph, other)) {
@@ -436,7 +451,8 @@ fn keys(graph: &Graph, frame: FrameId, env: FrameId) -> Vec<Label> {
 
 /// Whether `other` has each expression that a node has.
 fn has_same_code(graph: &Graph, node: Node, other: Node) -> bool {
-    let (own, others) = (&graph.node(node).conjuncts, &graph.node(other).conjuncts);
+    let own = &graph.node(node).conjuncts;
+    let others = &graph.node(other).conjuncts;
     own.iter()
         .all(|one| others.iter().any(|other| other.expr == one.expr))
 }

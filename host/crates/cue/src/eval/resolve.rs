@@ -219,10 +219,10 @@ impl Evaluator {
     /// answer.
     fn base(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Target> {
         match self.resolve(expr, env, at)? {
-            Target::Node(node, definition) => Ok(match self.answered(node)? {
-                Some(node) => Target::Node(node, definition),
-                None => Target::Node(node, definition),
-            }),
+            Target::Node(node, definition) => {
+                let node = self.answered(node)?.unwrap_or(node);
+                Ok(Target::Node(node, definition))
+            }
             other => Ok(other),
         }
     }
@@ -444,10 +444,8 @@ impl Evaluator {
         }
         if self.is_unknown_member(node, label) {
             self.tracer.read(&self.graph, node);
-            let (kinds, declared) = (
-                self.graph.node(node).kinds,
-                attributes::declared_type(&self.graph, &self.tracer, node),
-            );
+            let kinds = self.graph.node(node).kinds;
+            let declared = attributes::declared_type(&self.graph, &self.tracer, node);
             return Ok(unknowns::select_unknown(
                 &mut self.graph,
                 &self.tracer,

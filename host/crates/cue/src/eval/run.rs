@@ -25,8 +25,10 @@ impl Evaluator {
     /// Whether the running task may read an unsettled node as a draft. Makes it one if that is
     /// within the accepted risk.
     fn read_draft(&mut self, node: Node) -> Run<bool> {
-        let (node, reader) = (self.graph.deref(node), self.reader());
-        let (assumptions, seal) = (&mut self.schedule.assumptions, Wait::Sealed(node));
+        let node = self.graph.deref(node);
+        let reader = self.reader();
+        let assumptions = &mut self.schedule.assumptions;
+        let seal = Wait::Sealed(node);
         if assumptions.can_read(&self.graph, node, reader) {
             return Ok(true);
         }

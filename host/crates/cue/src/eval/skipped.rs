@@ -45,12 +45,10 @@ impl Evaluator {
         env: FrameId,
         iterations: &[(FrameId, usize)],
     ) {
-        let Some(comprehension) = self
-            .program
-            .code
-            .comprehension(id)
-            .filter(|_| self.graph.finality.tracks_skipped_code)
-        else {
+        if !self.graph.finality.tracks_skipped_code {
+            return;
+        }
+        let Some(comprehension) = self.program.code.comprehension(id) else {
             return;
         };
         let bodies = iterations.iter().map(|(frame, passed)| {
@@ -96,9 +94,10 @@ impl Evaluator {
         };
         // A list has noted which of its comprehensions is unknown.
         let open = self.graph.state(node).and_then(|state| state.open.last());
-        let at = open
-            .filter(|_| matches!(task, Task::List(_)))
-            .map_or(at, |(at, _)| *at);
+        let at = match (task, open) {
+            (Task::List(_), Some((comprehension, _))) => *comprehension,
+            _ => at,
+        };
         let is_structural = !matches!(task, Task::Conjunct(_));
         let cause = Cause {
             is_structural,
@@ -189,11 +188,11 @@ impl Evaluator {
             self.graph.set(node, Flags::UNKNOWN);
             return self.depend_on(node, &effects);
         }
-        let added = Vec::from_iter(
-            self.possible_members(node)
-                .iter()
-                .map(|member| member.value),
-        );
+        let added: Vec<_> = self
+            .possible_members(node)
+            .iter()
+            .map(|member| member.value)
+            .collect();
         if let Some(first) = added.first() {
             let Cause { at, trace, .. } = self.effects.cause_of(*first);
             if self.graph.node(node).kinds == Kinds::LIST {
@@ -305,7 +304,8 @@ impl Evaluator {
     }
 
     fn lacks_member(&self, node: Node, key: Key) -> bool {
-        let (graph, kinds) = (&self.graph, self.graph.node(node).kinds);
+        let graph = &self.graph;
+        let kinds = self.graph.node(node).kinds;
         match key {
             Key::Label(label) if label.is_index() => self.lacks_member(node, Key::Index),
             Key::Index => {

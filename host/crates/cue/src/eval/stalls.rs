@@ -26,7 +26,12 @@ impl Evaluator {
     pub(crate) fn awaited_questions(&self, waits: &[Wait]) -> Vec<QuestionId> {
         let search = |extent| {
             let found = self.wait_graph(extent).of_waits(waits.iter().copied());
-            Some(Vec::from_iter(found.open_questions())).filter(|questions| !questions.is_empty())
+            let questions: Vec<QuestionId> = found.open_questions().collect();
+            if questions.is_empty() {
+                None
+            } else {
+                Some(questions)
+            }
         };
         if !self.questions.any_open() {
             return Vec::new();
@@ -57,9 +62,12 @@ impl Evaluator {
     /// Like [`Self::await_parts`], for a reader that only looks for errors in a node.
     pub(super) fn await_errors(&mut self, node: Node, parts: OneOfMany) -> Run<()> {
         let valid = &self.schedule.assumptions.valid;
-        let Some(wait) = parts.chosen().filter(|_| !valid.contains(&node)) else {
+        let Some(wait) = parts.chosen() else {
             return Ok(());
         };
+        if valid.contains(&node) {
+            return Ok(());
+        }
         let key = (self.reader(), wait);
         self.graph.finality.searches.insert(key, (node, parts.all));
         Err(Stop::Wait(wait))
@@ -119,7 +127,7 @@ impl Evaluator {
             return Ok(self.schedule.break_cycles(&mut self.graph, &cycles));
         }
         // In `if twice > 2 {…}, twice: 2 * size`, `twice` is still parked when `size` is sealed.
-        let awaited = Vec::from_iter(waits.nodes());
+        let awaited: Vec<_> = waits.nodes().collect();
         for (runnable, _) in waits.runnable {
             self.graph.clear(runnable, Flags::PARKED);
         }
@@ -225,7 +233,8 @@ impl Evaluator {
                 conditionals::circular_field(&self.graph, node, *task)?,
             ))
         });
-        for (task, label) in Vec::from_iter(circular) {
+        let circular: Vec<_> = circular.collect();
+        for (task, label) in circular {
             let at = vec![spans::of_task(&self.graph, task.code())];
             let error = self.bottom(
                 ErrorCode::Cycle,

@@ -92,12 +92,8 @@ impl Evaluator {
         let ConjunctInfo {
             occurrence, within, ..
         } = self.graph.info(conjunct.info);
-        let again = |StructInfo {
-                         literal: other,
-                         frame,
-                         ..
-                     }: &&StructInfo| {
-            *other == literal && self.graph.frame(*frame).up == conjunct.env
+        let again = |other: &&StructInfo| {
+            other.literal == literal && self.graph.frame(other.frame).up == conjunct.env
         };
         let structs = &self.graph.node(node).structs;
         let embeds = self
@@ -122,10 +118,12 @@ impl Evaluator {
                         .timeline
                         .races(node, Subject::Literal(*frame, *info), now)
             });
-        let Some(StructInfo { frame, .. }) = structs.iter().find(again).copied().filter(|_| !known)
-        else {
+        let Some(StructInfo { frame, .. }) = structs.iter().find(again).copied() else {
             return Ok(());
         };
+        if known {
+            return Ok(());
+        }
         let program = Arc::clone(&self.program);
         let Some(structure) = program.code.struct_literal(literal) else {
             return Ok(());

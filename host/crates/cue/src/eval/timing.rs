@@ -20,7 +20,8 @@ impl Evaluator {
         if self.graph.timeline.is_active {
             return;
         }
-        let (graph, questions) = (&self.graph, &self.questions);
+        let graph = &self.graph;
+        let questions = &self.questions;
         let start = Start {
             nodes: graph.node_count(),
             sources: sources::of_questions(graph, &self.tracer, questions),
@@ -96,7 +97,8 @@ impl Evaluator {
     #[inline]
     pub(super) fn read_presence(&mut self, field: Node) {
         self.read_clock(field, |clocks, graph, _| {
-            let (timeline, context) = (&graph.timeline, graph.timeline.context);
+            let timeline = &graph.timeline;
+            let context = graph.timeline.context;
             let known = timeline.join(context.inputs, timeline.clock(context.cause));
             let is_known = |one: &Declaration| {
                 timeline.is_subset(timeline.clock(one.step).answers, known.answers)
@@ -106,7 +108,8 @@ impl Evaluator {
                 return Clock::default();
             }
             // Nothing else can declare a field of plain data from one source.
-            let (whole, clock) = (graph.node(field).parent, timeline.clock(all[0].step));
+            let whole = graph.node(field).parent;
+            let clock = timeline.clock(all[0].step);
             let is_plain =
                 all.len() == 1 && graph.seals_fields(whole) && graph.node(whole).structs.is_empty();
             if is_plain && clocks.settled(graph, whole).answers == clock.answers {
@@ -147,7 +150,8 @@ impl Evaluator {
         conjunct: Conjunct,
         reference: StepId,
     ) -> bool {
-        let (graph, timeline) = (&self.graph, &self.graph.timeline);
+        let graph = &self.graph;
+        let timeline = &self.graph.timeline;
         timeline.is_active
             && matches!(
                 graph.datum_of(conjunct.expr),
@@ -163,7 +167,8 @@ impl Evaluator {
 
     pub(super) fn note_finished(&mut self, node: Node, task: Task) {
         let clock = self.graph.timeline.now();
-        let (graph, clocks) = (&self.graph, &mut self.schedule.clocks);
+        let graph = &self.graph;
+        let clocks = &mut self.schedule.clocks;
         clocks.note_task(graph, node, task, clock);
         if clock.answers != graph.timeline.clock(graph.timeline.context.cause).answers {
             clocks.advance(graph, node, clock, |clocks| &mut clocks.waits);
@@ -245,7 +250,8 @@ impl Evaluator {
         attribute: Node,
         question: QuestionId,
     ) -> Context {
-        let (graph, clocks) = (&self.graph, &mut self.schedule.clocks);
+        let graph = &self.graph;
+        let clocks = &mut self.schedule.clocks;
         let mut inputs = graph.timeline.of_answer(question);
         if !graph.has_structure(node) {
             inputs = graph.timeline.join(inputs, clocks.sealed(graph, node));
@@ -269,7 +275,8 @@ impl Evaluator {
             && self.graph.node(node).scalar.is_none();
         let has_changed = self.settle_disjunctions(node)?;
         if is_timed {
-            let (graph, clocks) = (&self.graph, &mut self.schedule.clocks);
+            let graph = &self.graph;
+            let clocks = &mut self.schedule.clocks;
             let clock = graph
                 .timeline
                 .join(graph.timeline.context.inputs, clocks.settled(graph, node));
@@ -281,8 +288,10 @@ impl Evaluator {
     /// Whether a value needs an answer that the node which is being settled does not. A choice must
     /// not look at such a value just because that answer happens to be there.
     pub(super) fn may_be_outstanding(&mut self, value: Node) -> bool {
-        let (graph, clocks) = (&self.graph, &mut self.schedule.clocks);
-        let (timeline, node) = (&graph.timeline, self.reading.node);
+        let graph = &self.graph;
+        let clocks = &mut self.schedule.clocks;
+        let timeline = &graph.timeline;
+        let node = self.reading.node;
         if !timeline.is_active || !graph.has_structure(node) {
             return false;
         }

@@ -68,12 +68,10 @@ impl Evaluator {
         let mut copied = None;
         for literal in self.graph.node(node).structs.iter().copied() {
             let info = self.graph.info(literal.info);
-            let Some(structure) = self
-                .program
-                .code
-                .struct_literal(literal.literal)
-                .filter(|_| info.hosted != Hosted::No)
-            else {
+            if info.hosted == Hosted::No {
+                continue;
+            }
+            let Some(structure) = self.program.code.struct_literal(literal.literal) else {
                 continue;
             };
             let found = structure
@@ -92,17 +90,15 @@ impl Evaluator {
             if owners::is_own(&self.graph, node, info.owner) {
                 return Some((node, literal, field.clone()));
             }
-            copied = copied.or((info.via != NO_NODE).then(|| {
-                (
-                    self.graph.deref(info.via),
-                    literal.literal,
-                    info.owner,
-                    field,
-                )
-            }));
+            if copied.is_none() && info.via != NO_NODE {
+                let original = self.graph.deref(info.via);
+                copied = Some((original, literal.literal, info.owner, field));
+            }
         }
-        let (original, template, owner, field) = copied
-            .filter(|(original, _, owner, _)| owners::is_own(&self.graph, *original, *owner))?;
+        let (original, template, owner, field) = copied?;
+        if !owners::is_own(&self.graph, original, owner) {
+            return None;
+        }
         let is_same = |other: &&StructInfo| {
             other.literal == template && self.graph.info(other.info).owner == owner
         };

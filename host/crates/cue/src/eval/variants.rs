@@ -54,8 +54,10 @@ impl Evaluator {
             return Ok(false);
         }
         let has_length = list.is_some_and(|list| list.length.is_some());
-        let (survivors, failed): (Vec<Node>, Vec<Node>) =
-            (forks.live.iter()).partition(|fork| error_of(&self.graph, **fork) == BottomId::NONE);
+        let (survivors, failed): (Vec<Node>, Vec<Node>) = forks
+            .live
+            .iter()
+            .partition(|fork| error_of(&self.graph, **fork) == BottomId::NONE);
         if survivors.is_empty()
             && let Some((_, unfinished)) = self.first_unfinished(node, &failed, &[])?
         {
@@ -67,13 +69,15 @@ impl Evaluator {
         }
         let has_mode =
             |graph: &Graph, fork, mode| choice(graph, fork).is_some_and(|own| own.mode == mode);
-        let default =
-            (survivors.iter()).find(|fork| has_mode(&self.graph, **fork, DefaultMode::Is));
+        let default = survivors
+            .iter()
+            .find(|fork| has_mode(&self.graph, **fork, DefaultMode::Is));
         let (expr, env) = forks.disjunction;
         let mut input = default.and_then(|default| self.unchecked_input(*default, &survivors));
         let decides =
             |graph: &Graph, fork| default.is_none() || !has_mode(graph, fork, DefaultMode::Not);
-        let mut trace = (survivors.iter())
+        let mut trace = survivors
+            .iter()
             .filter(|fork| decides(&self.graph, **fork))
             .find_map(|fork| self.missing.withheld.get(fork).copied());
         let mut deciding = Vec::new();
@@ -82,7 +86,10 @@ impl Evaluator {
             if decides(&self.graph, fork) {
                 deciding.push(fork);
                 trace = trace.or(mistake);
-                input = input.or(self.input_of_fork(fork)?.filter(|_| !has_length));
+                let missing_input = self.input_of_fork(fork)?;
+                if !has_length {
+                    input = input.or(missing_input);
+                }
             }
         }
         if trace.is_none()
@@ -128,8 +135,10 @@ impl Evaluator {
             return Ok(());
         }
 
-        let (survivors, mut failed): (Vec<Node>, Vec<Node>) =
-            (forks.live.iter()).partition(|fork| error_of(graph, **fork) == BottomId::NONE);
+        let (survivors, mut failed): (Vec<Node>, Vec<Node>) = forks
+            .live
+            .iter()
+            .partition(|fork| error_of(graph, **fork) == BottomId::NONE);
         failed.retain(|fork| choice(graph, *fork).is_some_and(|own| own.mode == DefaultMode::Is));
         if !survivors.is_empty()
             && let Some((branch, unfinished)) = self.first_unfinished(node, &failed, &survivors)?
@@ -155,18 +164,20 @@ impl Evaluator {
 
     /// A missing input that might have ruled out the default, but not all other branches.
     fn unchecked_input(&self, default: Node, survivors: &[Node]) -> Option<Node> {
-        let (graph, unchecked) = (&self.graph, &self.missing.unchecked);
+        let graph = &self.graph;
+        let unchecked = &self.missing.unchecked;
         let others = survivors
             .iter()
             .filter(|other| **other != default && !unchecked.is_empty());
-        let mut pairs = Vec::from_iter(others.map(|other| (default, Some(*other))));
+        let mut pairs: Vec<_> = others.map(|other| (default, Some(*other))).collect();
         let value = |node| {
             graph
                 .default_node(graph.deref(node))
                 .unwrap_or(graph.deref(node))
         };
         while let Some((own, other)) = pairs.pop() {
-            let (data, other) = (graph.node(value(own)), other.map(value));
+            let data = graph.node(value(own));
+            let other = other.map(value);
             if let Some(input) = unchecked.get(&graph.deref(own))
                 && (data.scalar.is_none()
                     || other.is_none_or(|other| graph.node(other).scalar != data.scalar))
@@ -208,7 +219,8 @@ impl Evaluator {
         while let Some((given, own)) = pairs.pop() {
             self.try_settle(given)?;
             self.try_settle(own)?;
-            let (graph, own) = (&self.graph, self.graph.deref(own));
+            let graph = &self.graph;
+            let own = self.graph.deref(own);
             if graph.is_final(graph.node(own).bottom) && is_conflict(self, own) {
                 return Ok(true);
             }
@@ -312,14 +324,15 @@ impl Evaluator {
     }
 
     fn record_mistake(&mut self, node: Node, branch: ExprId, mistake: BottomId) -> TraceId {
-        let place = (self.graph.bottom_data(mistake)).and_then(|data| data.spans.first().copied());
+        let place = self
+            .graph
+            .bottom_data(mistake)
+            .and_then(|data| data.spans.first().copied());
         if let Some((_, trace)) = self.missing.mistakes.get(&place) {
             return *trace;
         }
-        let (mut error, at) = (
-            self.report().diagnostic(mistake),
-            spans::of_expr(&self.graph, branch),
-        );
+        let mut error = self.report().diagnostic(mistake);
+        let at = spans::of_expr(&self.graph, branch);
         if at != NOWHERE {
             error = error.at(at, "so this variant cannot be chosen");
         }
@@ -343,7 +356,7 @@ impl Evaluator {
     /// The mistakes in the branches of the disjunctions that were met. Branches that a filter has
     /// ruled out were never evaluated, so another evaluator tries each without its inputs.
     pub(crate) fn invalid_variants(&self) -> Vec<Diagnostic> {
-        let mut choices = Vec::from_iter(&self.missing.choices);
+        let mut choices: Vec<_> = self.missing.choices.iter().collect();
         choices.sort_unstable();
         let mut other = None;
         for (expr, env) in choices {
@@ -411,7 +424,7 @@ impl Evaluator {
     /// Rebuilds an environment of another graph, with nothing in its scopes but that of the package.
     fn without_inputs(&mut self, from: &Graph, env: FrameId) -> FrameId {
         let frames = std::iter::successors(Some(env), |env| Some(from.frame(*env).up));
-        let frames = Vec::from_iter(frames.take_while(|env| *env != FrameId::NONE));
+        let frames: Vec<_> = frames.take_while(|env| *env != FrameId::NONE).collect();
         frames.into_iter().rev().fold(FrameId::NONE, |up, frame| {
             let package = from.package_of(from.frame(frame).node);
             let mut packages = (0..).zip(&from.program().packages);

@@ -109,7 +109,8 @@ impl Time {
             }
             self.round = round;
         } else {
-            (self.round, self.wake) = (made.round, made.wake);
+            self.round = made.round;
+            self.wake = made.wake;
             self.generation += 1;
             if made.node == self.node {
                 self.pass = self.pass_from(made.pass);

@@ -18,13 +18,9 @@ impl Graph {
     pub(crate) fn has_literal(&self, node: Node, literal: StructId, env: FrameId) -> bool {
         let structs = &self.node(node).structs;
         if structs.len() < MANY {
-            return structs.iter().any(
-                |StructInfo {
-                     literal: other,
-                     frame,
-                     ..
-                 }| *other == literal && self.frame(*frame).up == env,
-            );
+            return structs
+                .iter()
+                .any(|other| other.literal == literal && self.frame(other.frame).up == env);
         }
         self.wide
             .get(&node)
@@ -42,11 +38,11 @@ impl Graph {
             return conjuncts.contains(&conjunct);
         }
         let wide = self.wide.entry(node).or_default();
-        let new = conjuncts
-            .get(std::mem::replace(&mut wide.indexed, conjuncts.len())..)
-            .unwrap_or_default();
+        let already_indexed = std::mem::replace(&mut wide.indexed, conjuncts.len());
+        let new = conjuncts.get(already_indexed..).unwrap_or_default();
         wide.conjuncts.extend(new);
-        let (is_there, bytes) = (wide.conjuncts.contains(&conjunct), new.len() * MAP_ENTRY);
+        let is_there = wide.conjuncts.contains(&conjunct);
+        let bytes = new.len() * MAP_ENTRY;
         self.count_heap(bytes);
         is_there
     }

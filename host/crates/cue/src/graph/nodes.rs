@@ -43,7 +43,8 @@ impl Graph {
     }
 
     pub(crate) fn new_node(&mut self, parent: Node, label: Label, presence: Presence) -> Node {
-        let (mut flags, mut level) = (Flags::empty(), 0);
+        let mut flags = Flags::empty();
+        let mut level = 0;
         if parent != NO_NODE {
             let above = self.node(parent);
             flags =

@@ -164,10 +164,11 @@ impl Occurrences {
         } else {
             above.map_or(0, |above| above.embedding_depth)
         };
-        let scope_depth = above
-            .map(|above| above.scope_depth)
-            .filter(|outer| *outer > 0)
-            .unwrap_or(if is_scope { depth } else { 0 });
+        let scope_depth = match above {
+            Some(above) if above.scope_depth > 0 => above.scope_depth,
+            _ if is_scope => depth,
+            _ => 0,
+        };
         let in_reopening = matches!(closing, Closing::Opened | Closing::Again(_))
             || above.is_some_and(|above| above.in_reopening);
         self.has_reopening |= in_reopening;
@@ -235,7 +236,8 @@ impl Occurrences {
     ) -> OccurrenceId {
         while one != other {
             self.visits.add(1);
-            let (a, b) = (self.get(one), self.get(other));
+            let a = self.get(one);
+            let b = self.get(other);
             if a.depth >= b.depth {
                 one = a.parent
             } else {
@@ -271,23 +273,26 @@ impl Occurrences {
         }
         // Both climb to their common ancestor. What counts is the last step from the requirement,
         // if there is one.
-        let (mut low, mut other) = (requirement, evidence);
-        let (mut depth, mut other_depth) = (self.get(low).depth, self.get(other).depth);
+        let mut low = requirement;
+        let mut other = evidence;
+        let mut depth = self.get(low).depth;
+        let mut other_depth = self.get(other).depth;
         let start = depth + other_depth;
         let mut is_accepted = true;
         while other_depth > depth {
-            (other, other_depth) = (self.get(other).parent, other_depth - 1);
+            other = self.get(other).parent;
+            other_depth -= 1;
         }
         while depth > other_depth {
-            (low, is_accepted, depth) = (self.get(low).parent, self.get(low).embedded, depth - 1);
+            is_accepted = self.get(low).embedded;
+            low = self.get(low).parent;
+            depth -= 1;
         }
         while low != other {
-            (low, is_accepted, other, depth) = (
-                self.get(low).parent,
-                self.get(low).embedded,
-                self.get(other).parent,
-                depth - 1,
-            );
+            is_accepted = self.get(low).embedded;
+            low = self.get(low).parent;
+            other = self.get(other).parent;
+            depth -= 1;
         }
         self.visits.add((start - 2 * depth) as usize);
         // As in `cue`, an embedded value also admits whatever else the outermost scope around it

@@ -95,7 +95,8 @@ impl Sets {
 
     /// The height of the union of two different, non-empty sets.
     fn height(&self, one: SetId, other: SetId) -> u32 {
-        let (one, other) = (self.tree(one), self.tree(other));
+        let one = self.tree(one);
+        let other = self.tree(other);
         (u32::BITS - (one.member ^ other.member).leading_zeros())
             .max(one.height)
             .max(other.height)
@@ -110,8 +111,8 @@ impl Sets {
             return other;
         }
         let height = self.height(one, other);
-        let ([left, right], [other_left, other_right]) =
-            (self.halves(one, height), self.halves(other, height));
+        let [left, right] = self.halves(one, height);
+        let [other_left, other_right] = self.halves(other, height);
         let halves = [self.union(left, other_left), self.union(right, other_right)];
         self.fork(height, halves)
     }
@@ -144,8 +145,8 @@ impl Sets {
             found.push(self.tree(one).member);
             return found.len() <= most;
         }
-        let ([left, right], [other_left, other_right]) =
-            (self.halves(one, height), self.halves(other, height));
+        let [left, right] = self.halves(one, height);
+        let [other_left, other_right] = self.halves(other, height);
         self.difference(left, other_left, most, found)
             && self.difference(right, other_right, most, found)
     }

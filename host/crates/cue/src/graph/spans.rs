@@ -36,10 +36,8 @@ pub(crate) fn of_task(graph: &Graph, task: TaskCode) -> Span {
 
 /// The span of the label whose value is the conjunct; otherwise that of the conjunct.
 pub(crate) fn of_field(graph: &Graph, arc: Node, conjunct: Conjunct) -> Span {
-    let (label, structs) = (
-        graph.node(arc).label,
-        &graph.node(graph.node(arc).parent).structs,
-    );
+    let label = graph.node(arc).label;
+    let structs = &graph.node(graph.node(arc).parent).structs;
     let label_span = |declared: &Declared| match declared {
         Declared::Field(field) if field.label == label && field.slot.value == conjunct.expr => {
             Some(field.span)

@@ -130,7 +130,11 @@ impl Graph {
         let Some(all) = self.state(node).map(|state| &state.tasks) else {
             return Cow::default();
         };
-        let index = self.task_indexes.get(&node).filter(|_| all.is_indexed);
+        let index = if all.is_indexed {
+            self.task_indexes.get(&node)
+        } else {
+            None
+        };
         match index.and_then(|index| index.tasks.get(self.keys(code).first()?)?.get(&code)) {
             Some(alike) => Cow::Borrowed(alike),
             None => all

@@ -168,7 +168,8 @@ impl Timeline {
     }
 
     pub fn start(&mut self, start: Start) {
-        (self.is_active, self.start) = (true, start);
+        self.is_active = true;
+        self.start = start;
     }
 
     pub fn enter(&mut self, context: Context) {
@@ -221,7 +222,8 @@ impl Timeline {
 
     fn only(&self, answer: u32) -> SetId {
         let mut sets = self.sets();
-        let (own, any) = (sets.one(answer), sets.one(ANY_ANSWER));
+        let own = sets.one(answer);
+        let any = sets.one(ANY_ANSWER);
         sets.union(own, any)
     }
 
@@ -278,7 +280,8 @@ impl Timeline {
     pub fn finish(&self, start: Time, made: Clock, mut inputs: Clock) -> Time {
         // What a pattern has brought happens as soon as its field is there.
         if inputs.time.round == 0 {
-            (inputs.time.round, inputs.time.wake) = (made.time.round, made.time.wake);
+            inputs.time.round = made.time.round;
+            inputs.time.wake = made.time.wake;
         }
         let all = self.round(self.join(made, inputs).answers);
         let waits = all > self.round(made.answers) || inputs.needs_answer() && !made.needs_answer();
@@ -308,7 +311,11 @@ impl Timeline {
     /// The event that a step is, if any.
     pub fn event(&self, step: StepId) -> Option<Event> {
         let nearest = self.nearest(step);
-        nearest.event.filter(|_| nearest.step == step)
+        if nearest.step == step {
+            nearest.event
+        } else {
+            None
+        }
     }
 
     /// The last step up to this one that may have waited for the host.
@@ -371,7 +378,8 @@ impl Timeline {
     pub fn read(&mut self, clock: Clock) {
         let inputs = self.join(self.context.inputs, clock);
         if inputs != self.context.inputs {
-            (self.context.inputs, self.context.step) = (inputs, StepId::NONE);
+            self.context.inputs = inputs;
+            self.context.step = StepId::NONE;
         }
     }
 
@@ -383,9 +391,12 @@ impl Timeline {
             start,
             step,
         } = self.context;
-        let Some(start) = start.filter(|_| inputs.needs_answer() || self.is_late(cause)) else {
+        let Some(start) = start else {
             return cause;
         };
+        if !inputs.needs_answer() && !self.is_late(cause) {
+            return cause;
+        }
         if step == StepId::NONE {
             self.context.step = self.push_event(cause, Event::Task { start, inputs });
         }
@@ -424,7 +435,8 @@ impl Timeline {
         } else {
             cause
         };
-        let (before, id) = (self.nearest(cause), self.events.next_id());
+        let before = self.nearest(cause);
+        let id = self.events.next_id();
         let (clock, time, may_wait) = match event {
             Event::Task { start, inputs } => {
                 let waits = !self.is_subset(inputs.answers, before.clock.answers);

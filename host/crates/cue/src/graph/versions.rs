@@ -28,7 +28,10 @@ pub(crate) fn canonical(graph: &Graph, node: Node) -> Node {
 pub(crate) fn choice_of(graph: &Graph, node: Node) -> Node {
     let canonical = canonical(graph, node);
     let shadow = graph.state(canonical).and_then(|state| state.shadow);
-    shadow.filter(|_| canonical != node).unwrap_or(canonical)
+    match shadow {
+        Some(shadow) if canonical != node => shadow,
+        _ => canonical,
+    }
 }
 
 /// Makes a new node a version of a canonical one.
@@ -49,7 +52,8 @@ fn same_canonical(graph: &Graph, a: Node, b: Node) -> bool {
     if a == NO_NODE || b == NO_NODE {
         return false;
     }
-    let (a, b) = (graph.deref(a), graph.deref(b));
+    let a = graph.deref(a);
+    let b = graph.deref(b);
     a == b || canonical(graph, a) == canonical(graph, b)
 }
 
@@ -58,13 +62,13 @@ pub(crate) fn same_frame(graph: &Graph, a: FrameId, b: FrameId) -> bool {
     same_frame_at(graph, a, b, 0)
 }
 
-fn same_frame_at(graph: &Graph, a: FrameId, b: FrameId, depth: u32) -> bool {
-    let (mut a, mut b) = (a, b);
+fn same_frame_at(graph: &Graph, mut a: FrameId, mut b: FrameId, depth: u32) -> bool {
     for _ in 0..10_000 {
         if a == b {
             return true;
         }
-        let (x, y) = (graph.frame(a), graph.frame(b));
+        let x = graph.frame(a);
+        let y = graph.frame(b);
         if x.label != y.label
             || x.node == NO_NODE
             || y.node == NO_NODE
@@ -72,19 +76,22 @@ fn same_frame_at(graph: &Graph, a: FrameId, b: FrameId, depth: u32) -> bool {
         {
             return false;
         }
-        (a, b) = (x.up, y.up);
+        a = x.up;
+        b = y.up;
     }
     false
 }
 
 /// Whether two frames belong to versions of one node, or to the same operand in such versions.
 fn corresponds(graph: &Graph, first: Frame, second: Frame, depth: u32) -> bool {
-    let (mut a, mut b) = (first.node, second.node);
+    let mut a = first.node;
+    let mut b = second.node;
     loop {
         if canonical(graph, a) == canonical(graph, b) {
             return true;
         }
-        let (x, y) = (graph.node(a), graph.node(b));
+        let x = graph.node(a);
+        let y = graph.node(b);
         if x.label != y.label || x.parent == NO_NODE || y.parent == NO_NODE {
             return false;
         }
@@ -98,7 +105,8 @@ fn corresponds(graph: &Graph, first: Frame, second: Frame, depth: u32) -> bool {
                 _ => false,
             };
         }
-        (a, b) = (x.parent, y.parent);
+        a = x.parent;
+        b = y.parent;
     }
 }
 

@@ -179,40 +179,47 @@ fn contradiction(graph: &Graph, node: Node, bounds: &[Bound]) -> Option<(Bound, 
 }
 
 fn no_integer_between(graph: &Graph, low: Bound, high: Bound) -> bool {
-    let edge = |bound: Bound, up: bool| -> Option<num_bigint::BigInt> {
-        let number = graph.scalars.number_of(bound.value)?;
-        let strict = matches!(bound.operator, Operator::Greater | Operator::Less);
-        if let Some(integer) = number.to_integer() {
-            return Some(if !strict {
-                integer
-            } else if up {
-                integer + 1
-            } else {
-                integer - 1
-            });
-        }
-        let decimal = number.to_decimal()?;
-        let mode = if up {
-            bigdecimal::RoundingMode::Ceiling
-        } else {
-            bigdecimal::RoundingMode::Floor
-        };
-        if decimal.as_bigint_and_exponent().1 < -400 {
-            return None;
-        }
-        let whole = decimal.with_scale_round(0, mode);
-        let exact = whole == decimal;
-        let (integer, _) = whole.as_bigint_and_exponent();
-        Some(if strict && exact {
-            if up { integer + 1 } else { integer - 1 }
-        } else {
-            integer
-        })
-    };
-    match (edge(low, true), edge(high, false)) {
-        (Some(low), Some(high)) => low > high,
+    let lowest = nearest_integer(graph, low, true);
+    let highest = nearest_integer(graph, high, false);
+    match (lowest, highest) {
+        (Some(lowest), Some(highest)) => lowest > highest,
         _ => false,
     }
+}
+
+/// The integer nearest to a bound that satisfies it. Returns `None` if the operand is not a finite
+/// number, or if its exponent is too large to expand.
+fn nearest_integer(graph: &Graph, bound: Bound, is_lower: bool) -> Option<num_bigint::BigInt> {
+    let number = graph.scalars.number_of(bound.value)?;
+    let strict = matches!(bound.operator, Operator::Greater | Operator::Less);
+    if let Some(integer) = number.to_integer() {
+        return Some(if !strict {
+            integer
+        } else if is_lower {
+            integer + 1
+        } else {
+            integer - 1
+        });
+    }
+
+    let decimal = number.to_decimal()?;
+    let mode = if is_lower {
+        bigdecimal::RoundingMode::Ceiling
+    } else {
+        bigdecimal::RoundingMode::Floor
+    };
+    if decimal.as_bigint_and_exponent().1 < -400 {
+        return None;
+    }
+
+    let whole = decimal.with_scale_round(0, mode);
+    let exact = whole == decimal;
+    let (integer, _) = whole.as_bigint_and_exponent();
+    Some(if strict && exact {
+        if is_lower { integer + 1 } else { integer - 1 }
+    } else {
+        integer
+    })
 }
 
 /// Whether an ordering satisfies an operator.

@@ -145,7 +145,10 @@ fn plain_scalar(graph: &Graph, node: Node) -> Option<Disjunct> {
         && data.trace == TraceId::NONE
         && !chose
         && !graph.has(node, Flags::UNKNOWN);
-    Some(as_disjunct(graph, node)).filter(|value| is_plain && matches!(value, Disjunct::Scalar(_)))
+    match as_disjunct(graph, node) {
+        scalar @ Disjunct::Scalar(_) if is_plain => Some(scalar),
+        _ => None,
+    }
 }
 
 pub(crate) fn meet(graph: &Graph, a: Disjunct, b: Disjunct) -> Option<Disjunct> {

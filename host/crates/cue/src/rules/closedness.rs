@@ -159,11 +159,11 @@ pub(crate) fn is_closed_by_call(graph: &Graph, node: Node) -> bool {
 pub(crate) fn require(graph: &mut Graph, node: Node, info: InfoId) {
     let own = graph.occurrences.get(graph.info(info).occurrence);
     // The occurrences around the previous literal are required already.
-    let previous = graph
-        .node(node)
-        .structs
-        .last()
-        .filter(|_| !own.in_reopening);
+    let previous = if own.in_reopening {
+        None
+    } else {
+        graph.node(node).structs.last()
+    };
     let covered = previous.map_or(OccurrenceId::NONE, |previous| {
         graph
             .occurrences
@@ -172,7 +172,8 @@ pub(crate) fn require(graph: &mut Graph, node: Node, info: InfoId) {
     });
     let mut at = own.nearest;
     let mut required = OccurrenceList::new();
-    let (mut is_opened, mut reopened) = (false, OccurrenceList::new());
+    let mut is_opened = false;
+    let mut reopened = OccurrenceList::new();
     while at != OccurrenceId::NONE && at != covered {
         let data = graph.occurrences.get(at);
         let is_below_reclose =

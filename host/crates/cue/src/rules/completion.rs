@@ -121,7 +121,8 @@ fn added_fields(graph: &Graph, given: &GivenData, node: Node) -> Vec<Node> {
     {
         return Vec::new();
     }
-    let (code, is_copy) = (graph.code(), !source.is_computed && !source.is_closed);
+    let code = graph.code();
+    let is_copy = !source.is_computed && !source.is_closed;
     let embedding = embedding_literals(graph, given, node);
     let builds =
         |frame: FrameId| embedding.contains(&frame) || is_copy && source.loops.contains(&frame);

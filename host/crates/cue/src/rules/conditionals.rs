@@ -21,7 +21,11 @@ pub(crate) fn circular_field(graph: &Graph, node: Node, task: Task) -> Option<La
         .filter_map(|other| test(graph, node, *other));
     let is_circular =
         others.any(|(other, _, tested)| other != id && names(other, &path) && names(id, &tested));
-    path.last().copied().filter(|_| is_circular)
+    if is_circular {
+        path.last().copied()
+    } else {
+        None
+    }
 }
 
 /// A conditional that starts by comparing a path below its node with bottom.

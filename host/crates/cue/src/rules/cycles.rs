@@ -55,12 +55,11 @@ pub(crate) fn detect(
     if fresh && info.cycle == CycleType::Maybe {
         return Detected::Unify(info);
     }
-    let (mut steps, mut again) = (0, 0);
+    let mut steps = 0;
+    let mut again = 0;
     let mut at = info.references;
-    while let Some(reference) = graph
-        .reference(at)
-        .copied()
-        .filter(|_| at != ReferenceId::NONE)
+    while at != ReferenceId::NONE
+        && let Some(reference) = graph.reference(at).copied()
     {
         at = reference.next;
         let is_same_target = versions::same_node(graph, reference.target, target);
@@ -188,7 +187,9 @@ pub(crate) fn is_back_flow(graph: &Graph, conjunct: Conjunct, from: Node, to: No
     } else {
         info.references
     };
-    while let Some(reference) = graph.reference(at).filter(|_| at != ReferenceId::NONE) {
+    while at != ReferenceId::NONE
+        && let Some(reference) = graph.reference(at)
+    {
         if versions::same_node(graph, reference.target, from)
             && versions::same_node(graph, reference.at, to)
         {
@@ -416,13 +417,9 @@ pub(crate) fn aliased_ancestor(graph: &Graph, node: Node) -> Option<Node> {
     {
         return None;
     }
-    let Followed {
-        target: original,
-        bare,
-        ..
-    } = graph.state(node)?.origins.first().copied()?;
-    let original = graph.deref(original);
-    (bare && graph.node(original).level < data.level).then_some(original)
+    let origin = graph.state(node)?.origins.first().copied()?;
+    let original = graph.deref(origin.target);
+    (origin.bare && graph.node(original).level < data.level).then_some(original)
 }
 
 /// The info of a conjunct in an optional position.

@@ -172,9 +172,11 @@ fn fold_nested(combinations: &mut [Vec<DefaultMark>], leaves: &[Leaf]) {
                 let (inner, mut rest): (Vec<DefaultMark>, Vec<DefaultMark>) = combination
                     .drain(..)
                     .partition(|mark| key(mark) == disjunction && mark.is_nested());
-                for mark in inner.into_iter().filter(|_| affects_default) {
-                    for outer in rest.iter_mut().filter(|outer| outer.expr == mark.within) {
-                        outer.mode = outer.mode.and(mark.mode);
+                if affects_default {
+                    for mark in inner {
+                        for outer in rest.iter_mut().filter(|outer| outer.expr == mark.within) {
+                            outer.mode = outer.mode.and(mark.mode);
+                        }
                     }
                 }
                 *combination = rest;
@@ -199,8 +201,9 @@ pub(crate) fn resolve(leaves: &[Leaf]) -> Vec<(Disjunct, bool)> {
         .collect();
     fold_nested(&mut combinations, leaves);
     let all = keys(&combinations, |mark| !mark.is_nested());
-    all.iter()
-        .for_each(|disjunction| deny_unmarked(&mut combinations, *disjunction));
+    for disjunction in &all {
+        deny_unmarked(&mut combinations, *disjunction);
+    }
     let effective: Vec<DisjunctionKey> = all
         .into_iter()
         .filter(|disjunction| has_surviving_default(&combinations, *disjunction))

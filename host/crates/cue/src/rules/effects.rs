@@ -150,7 +150,8 @@ impl Effects {
         target: Node,
         seen: &mut Set<Node>,
     ) {
-        let (parent, label) = (graph.node(target).parent, graph.node(target).label);
+        let parent = graph.node(target).parent;
+        let label = graph.node(target).label;
         if parent == NO_NODE || label == Label::NONE {
             return;
         }
@@ -266,7 +267,8 @@ impl Effects {
         }
         let effect = self.get(id).clone();
         let outline = Outline::of(graph, &effect.value);
-        let (mut members, mut data_keys) = (Vec::new(), Vec::new());
+        let mut members = Vec::new();
+        let mut data_keys = Vec::new();
         for Member {
             key,
             is_constraint,
@@ -282,24 +284,22 @@ impl Effects {
             let is_by_chance =
                 effect.is_by_chance || !is_constraint && !matches!(key, Key::Label(_));
             let is_constraint = is_constraint || effect.only_overrides;
+            let member_effect = Effect {
+                value,
+                is_constraint,
+                is_by_chance,
+                member_of: Some(Member {
+                    key,
+                    is_constraint,
+                    value: id,
+                }),
+                expansion: None,
+                ..effect
+            };
             members.push(Member {
                 key,
                 is_constraint,
-                value: self.push(
-                    graph,
-                    Effect {
-                        value,
-                        is_constraint,
-                        is_by_chance,
-                        member_of: Some(Member {
-                            key,
-                            is_constraint,
-                            value: id,
-                        }),
-                        expansion: None,
-                        ..effect
-                    },
-                ),
+                value: self.push(graph, member_effect),
             });
         }
         let expansion = Arc::new(Expansion {

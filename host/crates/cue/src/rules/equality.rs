@@ -10,8 +10,13 @@ use crate::graph::{
 use crate::intern::Label;
 use crate::program::{Declared, Element, Expr, ExprId, ListId, Presence, Slot, StructId};
 
-/// An optional field that is not set: its label, its value and the frame of that.
-type OptionalField = (Label, Slot, FrameId);
+/// An optional field that is not set.
+struct OptionalField {
+    label: Label,
+    slot: Slot,
+    /// The frame in which the value is evaluated.
+    frame: FrameId,
+}
 
 /// Hashes the scalars of an evaluated value down to a depth. Identical values have equal hashes.
 pub(crate) fn digest(graph: &Graph, value: Disjunct, depth: u32) -> u64 {
@@ -50,10 +55,8 @@ pub(crate) fn same_constraints(graph: &Graph, a: Node, b: Node) -> bool {
         return true;
     }
     let none = NodeState::default();
-    let (p, q) = (
-        graph.state(a).unwrap_or(&none),
-        graph.state(b).unwrap_or(&none),
-    );
+    let p = graph.state(a).unwrap_or(&none);
+    let q = graph.state(b).unwrap_or(&none);
     if p.bounds.len() != q.bounds.len() || p.validators.len() != q.validators.len() {
         return false;
     }
@@ -76,25 +79,25 @@ pub(crate) fn same_constraints(graph: &Graph, a: Node, b: Node) -> bool {
 
 /// Whether two nodes have the same optional fields that are not set.
 pub(crate) fn same_optional_fields(graph: &Graph, a: Node, b: Node) -> bool {
-    let (x, y) = (optional_fields(graph, a), optional_fields(graph, b));
+    let x = optional_fields(graph, a);
+    let y = optional_fields(graph, b);
     let same = |one: &OptionalField, other: &OptionalField| {
-        one.0 == other.0
-            && Comparison {
-                graph,
-                frames: (one.2, other.2),
-            }
-            .slots(one.1, other.1, 0)
+        let comparison = Comparison {
+            graph,
+            frames: (one.frame, other.frame),
+        };
+        one.label == other.label && comparison.slots(one.slot, other.slot, 0)
     };
     let covered = |some: &[OptionalField], all: &[OptionalField]| {
         let mut rest = all;
         some.iter().all(|one| {
             while let [first, others @ ..] = rest
-                && first.0 < one.0
+                && first.label < one.label
             {
                 rest = others;
             }
             rest.iter()
-                .take_while(|other| other.0 == one.0)
+                .take_while(|other| other.label == one.label)
                 .any(|other| same(one, other))
         })
     };
@@ -106,7 +109,7 @@ pub(crate) fn same_optional_fields(graph: &Graph, a: Node, b: Node) -> bool {
 /// The sorted, distinct labels of the optional fields that are not set.
 pub(crate) fn optional_labels(graph: &Graph, node: Node) -> Vec<Label> {
     let fields = optional_fields(graph, node);
-    let mut labels: Vec<Label> = fields.iter().map(|(label, ..)| *label).collect();
+    let mut labels: Vec<Label> = fields.iter().map(|field| field.label).collect();
     labels.dedup();
     labels
 }
@@ -120,11 +123,15 @@ fn optional_fields(graph: &Graph, node: Node) -> Vec<OptionalField> {
                 && field.presence == Presence::Optional
                 && !has_member(graph, node, field.label)
             {
-                out.push((field.label, field.slot, *frame));
+                out.push(OptionalField {
+                    label: field.label,
+                    slot: field.slot,
+                    frame: *frame,
+                });
             }
         }
     }
-    out.sort_by_key(|(label, ..)| *label);
+    out.sort_by_key(|field| field.label);
     out
 }
 
@@ -185,10 +192,8 @@ impl Comparison<'_> {
                             && x.iter().zip(y).all(|(x, y)| self.elements(*x, *y, depth))
                     }),
                 (Expr::Struct(x), Expr::Struct(y)) => {
-                    let (x, y) = (
-                        code.declarations(StructId(x)),
-                        code.declarations(StructId(y)),
-                    );
+                    let x = code.declarations(StructId(x));
+                    let y = code.declarations(StructId(y));
                     x.len() == y.len()
                         && x.iter()
                             .zip(y)

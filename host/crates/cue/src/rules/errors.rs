@@ -107,9 +107,10 @@ pub(crate) fn of_argument(graph: &mut Graph, bottom: BottomId) -> BottomId {
 
 /// Which of two errors to report: the earlier one, unless only the later one is final.
 pub(crate) fn worse(graph: &Graph, earlier: Option<BottomId>, later: BottomId) -> Option<BottomId> {
-    earlier
-        .filter(|earlier| graph.is_final(*earlier) || !graph.is_final(later))
-        .or(Some(later))
+    match earlier {
+        Some(earlier) if graph.is_final(earlier) || !graph.is_final(later) => Some(earlier),
+        _ => Some(later),
+    }
 }
 
 /// A final copy of an error.
@@ -251,7 +252,8 @@ pub(crate) fn expr_culprit(graph: &Graph, expr: ExprId, kinds: Kinds) -> Culprit
 
 /// The value of a node so far, as one side of a conflict.
 pub(crate) fn node_culprit(graph: &Graph, node: Node) -> Culprit {
-    let (data, code) = (graph.node(node), graph.code());
+    let data = graph.node(node);
+    let code = graph.code();
     let list = |expr| {
         if let Expr::List(list) = code.expr(expr) {
             Some(ListId(list))

@@ -66,7 +66,9 @@ pub(crate) fn create(
     branches: &[Branch],
 ) {
     let data = graph.node(node);
-    let (parent, label, presence) = (data.parent, data.label, data.presence);
+    let parent = data.parent;
+    let label = data.label;
+    let presence = data.presence;
     let conjuncts = data.conjuncts.clone();
     let keep = data.flags
         & (Flags::TEMPLATE

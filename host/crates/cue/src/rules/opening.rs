@@ -84,7 +84,8 @@ fn refused_fields(graph: &Graph, node: Node) -> Vec<(Node, Conjunct)> {
 }
 
 fn requirements(graph: &Graph, node: Node) -> Vec<Requirement> {
-    let (mut found, mut seen) = (Vec::new(), Set::default());
+    let mut found = Vec::new();
+    let mut seen = Set::default();
     for literal in &graph.node(node).structs {
         let mut inside = OccurrenceList::new();
         for (at, closing) in closings_around(graph, literal.info) {

@@ -38,12 +38,8 @@ pub(crate) fn is_passed(graph: &Graph, node: Node, reference: ExprId) -> bool {
 pub(crate) fn note_origin(graph: &mut Graph, node: Node, target: Node, conjunct: Conjunct) {
     // A reference is bare if it is the node's only conjunct, or the only conjunct of a bare
     // reference's target.
-    let leads = |Followed {
-                     target: through,
-                     bare,
-                     ..
-                 }: &Followed| {
-        *bare && is_sole_conjunct(graph, graph.deref(*through), conjunct.expr)
+    let leads = |origin: &Followed| {
+        origin.bare && is_sole_conjunct(graph, graph.deref(origin.target), conjunct.expr)
     };
     let bare = graph.node(node).conjuncts.len() == 1
         && (is_sole_conjunct(graph, node, conjunct.expr)
@@ -52,7 +48,8 @@ pub(crate) fn note_origin(graph: &mut Graph, node: Node, target: Node, conjunct:
                 .is_some_and(|state| state.origins.iter().any(leads)));
     let expr = conjunct.expr;
     let origins = &mut graph.state_mut(node).origins;
-    let (followed, position) = (Followed { target, bare, expr }, origins.len());
+    let followed = Followed { target, bare, expr };
+    let position = origins.len();
     if position < ORIGINS {
         state::push_lean(origins, followed);
     }

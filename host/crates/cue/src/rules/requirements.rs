@@ -20,7 +20,10 @@ impl Original {
     /// Whether the copy's `field` for the input has been given `value` on purpose.
     pub fn is_completed(&self, graph: &Graph, field: Node, value: Node) -> bool {
         let declared = &graph.node(self.input).conjuncts;
-        let (copied, added): (Vec<&Conjunct>, Vec<_>) = (graph.node(field).conjuncts.iter())
+        let (copied, added): (Vec<&Conjunct>, Vec<_>) = graph
+            .node(field)
+            .conjuncts
+            .iter()
             .partition(|one| declared.iter().any(|other| other.expr == one.expr));
         // Data gets its schema from another declaration, or from a pattern.
         let is_single = graph.node(self.whole).conjuncts.len() == 1;
@@ -37,7 +40,9 @@ impl Original {
             return true;
         }
         let is_hidden = graph.has(self.whole, Flags::TEMPLATE | Flags::BINDING)
-            || (graph.ancestors(self.input)).any(|at| graph.node(at).label.is_hidden());
+            || graph
+                .ancestors(self.input)
+                .any(|at| graph.node(at).label.is_hidden());
         if is_hidden && is_single && is_written_out(graph, value) {
             return true;
         }
@@ -69,7 +74,13 @@ pub(crate) fn targets(graph: &Graph, node: Node) -> SmallVec<[Node; 4]> {
 
 /// The references that a conjunct has come through, the last one first.
 pub(crate) fn references(graph: &Graph, info: InfoId) -> impl Iterator<Item = &Reference> {
-    let get = move |id| graph.reference(id).filter(|_| id != ReferenceId::NONE);
+    let get = move |id| {
+        if id == ReferenceId::NONE {
+            None
+        } else {
+            graph.reference(id)
+        }
+    };
     std::iter::successors(get(graph.info(info).references), move |one| get(one.next))
 }
 
@@ -97,8 +108,10 @@ fn has_content(graph: &Graph, node: Node) -> bool {
         .filter(|fork| graph.is_struct(*fork));
     let node = variant.unwrap_or(node);
     let data = graph.node(node);
-    let mut literals =
-        (data.structs.iter()).filter_map(|one| graph.code().struct_literal(one.literal));
+    let mut literals = data
+        .structs
+        .iter()
+        .filter_map(|one| graph.code().struct_literal(one.literal));
     data.scalar.is_some()
         || graph.has(node, Flags::DATA)
         || !graph.data_arcs(node).is_empty()
@@ -110,5 +123,7 @@ fn is_written_out(graph: &Graph, node: Node) -> bool {
     let is_literal = |one: &Conjunct| graph.scalar_of(one.expr).is_some();
     let fields = graph.data_arcs(node);
     !fields.is_empty()
-        && (fields.iter()).all(|arc| graph.node(*arc).conjuncts.iter().any(is_literal))
+        && fields
+            .iter()
+            .all(|arc| graph.node(*arc).conjuncts.iter().any(is_literal))
 }

@@ -108,16 +108,11 @@ fn may_have_fields(graph: &Graph, node: Node) -> bool {
             }),
         _ => false,
     };
-    let literal = |literal: StructId| graph.code().struct_literal(literal);
     graph
         .node(node)
         .structs
         .iter()
-        .filter_map(
-            |StructInfo {
-                 literal: number, ..
-             }| literal(*number),
-        )
+        .filter_map(|one| graph.code().struct_literal(one.literal))
         .any(|literal| literal.declarations.iter().any(names))
 }
 

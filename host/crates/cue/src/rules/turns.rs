@@ -15,7 +15,7 @@ type Key = (ComprehensionId, FrameId, InfoId);
 
 /// Sorts the tasks of a node. Those in or behind a cycle come last, in their present order.
 pub(crate) fn sort(graph: &mut Graph, node: Node) {
-    let tasks = Vec::from_iter(graph.tasks_near(node, &[]).copied());
+    let tasks: Vec<_> = graph.tasks_near(node, &[]).copied().collect();
     let ranks = passes(graph, node, &tasks);
     reorder(graph, node, tasks, ranks);
 }
@@ -29,14 +29,15 @@ pub(crate) fn sort_by_input(graph: &mut Graph, node: Node) {
         Some(Wait::Field(whole, _)) if graph.is_at_or_below(whole, node) => {
             let path = graph.labels_below(node, whole);
             let mut all = graph.tasks_near(node, &path).filter_map(key_of);
-            2 * usize::from(all.any(|(id, ..)| {
+            let is_added_to = all.any(|(id, ..)| {
                 declarations::comprehension_names(graph.program(), id, &path, SEARCH_DEPTH)
-            }))
+            });
+            if is_added_to { 2 } else { 0 }
         }
-        Some(Wait::Settled(input)) => usize::from(graph.tasks_near(input, &[]).next().is_some()),
+        Some(Wait::Settled(input)) if graph.tasks_near(input, &[]).next().is_some() => 1,
         _ => 0,
     };
-    let tasks = Vec::from_iter(graph.tasks_near(node, &[]).copied());
+    let tasks: Vec<_> = graph.tasks_near(node, &[]).copied().collect();
     let ranks = tasks.iter().map(rank).collect();
     reorder(graph, node, tasks, ranks);
 }
@@ -44,22 +45,25 @@ pub(crate) fn sort_by_input(graph: &mut Graph, node: Node) {
 /// Comprehensions under conditions on different answers become tasks as those arrive. This puts the
 /// ones in a cycle into the order in which they are written. All other tasks keep their places.
 pub(crate) fn sort_guarded(graph: &mut Graph, tracer: &Tracer, node: Node, cycle: &Set<TaskCode>) {
-    let tasks = Vec::from_iter(graph.tasks_near(node, &[]).copied());
+    let tasks: Vec<_> = graph.tasks_near(node, &[]).copied().collect();
     let guard = |at: &usize| {
         tracer
             .traces
             .get(graph.info(tasks[*at].info()).trace)
             .guards
     };
-    let places = Vec::from_iter((0..tasks.len()).filter(|at| {
-        key_of(&tasks[*at]).is_some()
-            && guard(at) != QuestionSet::default()
-            && cycle.contains(&tasks[*at].code())
-    }));
+    let places: Vec<_> = (0..tasks.len())
+        .filter(|at| {
+            key_of(&tasks[*at]).is_some()
+                && guard(at) != QuestionSet::default()
+                && cycle.contains(&tasks[*at].code())
+        })
+        .collect();
     if places.iter().all(|at| guard(at) == guard(&places[0])) {
         return;
     }
-    let (mut sorted, mut ranks) = (places.clone(), Vec::from_iter(0..tasks.len()));
+    let mut sorted = places.clone();
+    let mut ranks: Vec<usize> = (0..tasks.len()).collect();
     sorted.sort_by_key(|at| spans::of_task(graph, tasks[*at].code()));
     for (old, new) in sorted.into_iter().zip(places) {
         ranks[old] = new;
@@ -71,12 +75,11 @@ pub(crate) fn sort_guarded(graph: &mut Graph, tracer: &Tracer, node: Node, cycle
 /// so that they keep their order.
 pub(crate) fn join_tests(graph: &Graph, node: Node, cycle: &mut Set<TaskCode>) {
     let is_test = |task: &&Task| matches!(graph.finality.wait_of(node, **task), Some(Wait::Field(whole, _)) if whole != node);
-    let tests = Vec::from_iter(
-        graph
-            .tasks_near(node, &[])
-            .filter(is_test)
-            .map(|task| task.code()),
-    );
+    let tests: Vec<_> = graph
+        .tasks_near(node, &[])
+        .filter(is_test)
+        .map(|task| task.code())
+        .collect();
     if tests.iter().any(|test| cycle.contains(test)) {
         cycle.extend(tests);
     }
@@ -86,10 +89,10 @@ fn reorder(graph: &mut Graph, node: Node, tasks: Vec<Task>, ranks: Vec<usize>) {
     if ranks.is_sorted() {
         return;
     }
-    tasks
-        .iter()
-        .for_each(|task| graph.remove_task(node, *task, 0));
-    let mut sorted = Vec::from_iter(ranks.into_iter().zip(tasks));
+    for task in &tasks {
+        graph.remove_task(node, *task, 0);
+    }
+    let mut sorted: Vec<_> = ranks.into_iter().zip(tasks).collect();
     sorted.sort_by_key(|(rank, _)| *rank);
     for (_, task) in sorted {
         graph.push_task(node, task);
@@ -121,7 +124,12 @@ fn passes(graph: &Graph, node: Node, tasks: &[Task]) -> Vec<usize> {
     while let Some(adder) = ready.pop() {
         passes[adder] = earliest[adder];
         for &reader in &readers[adder] {
-            earliest[reader] = earliest[reader].max(passes[adder] + usize::from(reader < adder));
+            let pass = if reader < adder {
+                passes[adder] + 1
+            } else {
+                passes[adder]
+            };
+            earliest[reader] = earliest[reader].max(pass);
             awaited[reader] -= 1;
             if awaited[reader] == 0 {
                 ready.push(reader);
@@ -138,7 +146,8 @@ fn read_paths(graph: &Graph, node: Node, task: Task) -> Vec<Vec<Label>> {
         return Vec::new();
     };
     let code = graph.code();
-    let (mut open, mut paths) = (Vec::new(), Vec::new());
+    let mut open = Vec::new();
+    let mut paths = Vec::new();
     for clause in code
         .comprehension(id)
         .into_iter()

@@ -18,7 +18,9 @@ pub(crate) fn note_skipped(graph: &mut Graph, node: Node, expr: ExprId, cause: T
 
 /// Where the unknowns in a value come from.
 pub(crate) fn unknowns_in(graph: &Graph, tracer: &mut Tracer, value: Node) -> TraceId {
-    let (mut total, mut open, mut seen) = (TraceId::NONE, vec![value], Set::default());
+    let mut total = TraceId::NONE;
+    let mut open = vec![value];
+    let mut seen = Set::default();
     while let Some(node) = open.pop() {
         let node = graph.deref(node);
         if graph.has(node, Flags::UNKNOWN) {
@@ -33,7 +35,8 @@ pub(crate) fn unknowns_in(graph: &Graph, tracer: &mut Tracer, value: Node) -> Tr
 /// be. A disjunction holds if one of its alternatives does.
 pub(crate) fn cause(graph: &Graph, tracer: &mut Tracer, value: Node) -> Option<TraceId> {
     let mut causes = Vec::new();
-    let (mut open, mut seen) = (vec![value], Set::default());
+    let mut open = vec![value];
+    let mut seen = Set::default();
     while let Some(node) = open.pop() {
         let node = graph.deref(node);
         if constrains_unknown(graph, node) {

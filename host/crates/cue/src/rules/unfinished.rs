@@ -48,8 +48,10 @@ pub(crate) struct Loser<'g> {
 impl Loser<'_> {
     /// `None` if the branch is not a struct, or if any of its errors rules it out.
     pub fn unfinished(&self) -> Option<Unfinished> {
-        let (graph, fork) = (self.graph, self.graph.deref(self.fork));
-        let (mut open, mut found) = (vec![(fork, 0)], None);
+        let graph = self.graph;
+        let fork = self.graph.deref(self.fork);
+        let mut open = vec![(fork, 0)];
+        let mut found = None;
         while let Some((node, depth)) = open.pop() {
             let data = graph.node(graph.deref(node));
             // An incomplete error further down does not fail a fork.
@@ -83,7 +85,8 @@ impl Loser<'_> {
     }
 
     fn classify_error(&self, node: Node, error: BottomId) -> Option<Unfinished> {
-        let (graph, data) = (self.graph, self.graph.bottom_data(error)?);
+        let graph = self.graph;
+        let data = self.graph.bottom_data(error)?;
         let template = self.template_around(node);
         let obstacle = match &data.reason {
             Reason::Disjunction(parts) => {
@@ -101,7 +104,8 @@ impl Loser<'_> {
             _ if data.code == ErrorCode::Structural && self.ends_recursion(node) => return None,
             _ if is_cycle(data) => Obstacle::Cycle,
             Reason::RequiredMissing(_) => {
-                let (template, field) = (template?, self.required.get(&error));
+                let template = template?;
+                let field = self.required.get(&error);
                 let is_parameter = field.is_none_or(|field| graph.is_at_or_below(*field, template));
                 is_parameter.then_some(Obstacle::Template)?
             }
@@ -136,7 +140,9 @@ impl Loser<'_> {
     /// A node in the fork and its ancestors, without the fork.
     fn path_to(&self, node: Node) -> impl Iterator<Item = Node> {
         let level = self.graph.node(self.fork).level;
-        (self.graph.ancestors(node)).take_while(move |at| self.graph.node(*at).level > level)
+        self.graph
+            .ancestors(node)
+            .take_while(move |at| self.graph.node(*at).level > level)
     }
 
     fn template_around(&self, node: Node) -> Option<Node> {
@@ -152,7 +158,8 @@ impl Loser<'_> {
     /// Whether the branch only tries to get a value, as in `*(#Size & table.key) | {…}`, or in
     /// `*{size: table.key} | {size: 1}`, where no other field is lost.
     fn is_fallback(&self, node: Node, error: &BottomData) -> bool {
-        let (graph, fork) = (self.graph, self.graph.deref(self.fork));
+        let graph = self.graph;
+        let fork = self.graph.deref(self.fork);
         if node == fork {
             return is_in_operand(graph, self.branch, fork, error);
         }
@@ -175,7 +182,7 @@ impl Loser<'_> {
                 None => data.bottom != BottomId::NONE && data.structs.is_empty(),
             }
         };
-        (self.survivors.iter()).any(|other| {
+        self.survivors.iter().any(|other| {
             let other = graph.default_node(graph.deref(*other)).unwrap_or(*other);
             graph
                 .node(fork)
@@ -215,7 +222,8 @@ impl Loser<'_> {
 pub(crate) fn is_in_operand(graph: &Graph, expr: ExprId, node: Node, error: &BottomData) -> bool {
     let code = graph.code();
     let origins = graph.state(node).map_or(&[][..], |state| &state.origins);
-    let (mut open, mut followed) = (vec![expr], Set::default());
+    let mut open = vec![expr];
+    let mut followed = Set::default();
     while let Some(expr) = open.pop() {
         match code.expr(expr) {
             Expr::Unify(all) => open.extend(code.operand_ids(all)),
@@ -225,7 +233,11 @@ pub(crate) fn is_in_operand(graph: &Graph, expr: ExprId, node: Node, error: &Bot
                 }
             }
             Expr::List(_) => {}
-            _ if (error.spans.iter()).any(|at| contains(spans::of_expr(graph, expr), *at)) => {
+            _ if error
+                .spans
+                .iter()
+                .any(|at| contains(spans::of_expr(graph, expr), *at)) =>
+            {
                 return true;
             }
             // The lookup may have a name of its own.

@@ -47,7 +47,10 @@ impl<'g> Variant<'g> {
     }
 
     pub fn mistake_in(&self, error: BottomId) -> Option<BottomId> {
-        let data = (self.graph.bottom_data(error)).filter(|_| error != BottomId::NONE)?;
+        if error == BottomId::NONE {
+            return None;
+        }
+        let data = self.graph.bottom_data(error)?;
         let node = data.node;
         let is_mistake = match &data.reason {
             Reason::Undefined(label, whole) => self.is_misspelt(error, node, *whole, *label),
@@ -74,10 +77,12 @@ impl<'g> Variant<'g> {
 
     /// `None` for code that the branch has not brought in.
     fn route(&self, at: Span, info: InfoId) -> Option<Route<'g>> {
-        let (graph, level) = (self.graph, self.graph.node(self.fork).level);
+        let graph = self.graph;
+        let level = self.graph.node(self.fork).level;
         let branch = spans::of_expr(graph, self.branch);
-        let mut route =
-            Vec::from_iter(references(graph, info).take_while(|one| one.level >= level));
+        let mut route: Vec<_> = references(graph, info)
+            .take_while(|one| one.level >= level)
+            .collect();
         route.reverse();
         let first = route.iter().position(|one| {
             one.expr == self.branch || contains(branch, spans::of_expr(graph, one.expr))
@@ -111,7 +116,8 @@ impl<'g> Variant<'g> {
 
     /// `#File & {nmae: "a"}`, but not `#File & input`.
     fn refuses_own_field(&self, field: Node) -> bool {
-        let (graph, data) = (self.graph, self.graph.node(field));
+        let graph = self.graph;
+        let data = self.graph.node(field);
         let Some(route) = data.conjuncts.iter().find_map(|one| self.route_of(one)) else {
             return false;
         };
@@ -122,10 +128,12 @@ impl<'g> Variant<'g> {
             !evidence.any(|one| graph.occurrences.accepts_evidence(**by, one))
         });
         refusing.any(|by| {
-            let literals = Vec::from_iter(
-                (graph.node(data.parent).structs.iter())
-                    .filter(|one| graph.occurrences.is_ancestor(*by, occurrence(one.info))),
-            );
+            let literals: Vec<_> = graph
+                .node(data.parent)
+                .structs
+                .iter()
+                .filter(|one| graph.occurrences.is_ancestor(*by, occurrence(one.info)))
+                .collect();
             if literals.iter().any(|one| self.is_hosted(one.info)) {
                 return self.is_fixed(&route) || !self.is_in_survivor(field);
             }
@@ -150,8 +158,9 @@ impl<'g> Variant<'g> {
 
     /// Whether the one value that the branch gives to an attribute does not have its type.
     fn misfits_attribute(&self, node: Node) -> bool {
-        let (graph, all) = (self.graph, &self.graph.node(node).conjuncts);
-        let given = Vec::from_iter(all.iter().filter(|one| !self.is_hosted(one.info)));
+        let graph = self.graph;
+        let all = &self.graph.node(node).conjuncts;
+        let given: Vec<_> = all.iter().filter(|one| !self.is_hosted(one.info)).collect();
         let [value] = given[..] else { return false };
         all.len() > 1
             && self
@@ -164,8 +173,13 @@ impl<'g> Variant<'g> {
     /// Whether a field consists of constants that the branch always unifies.
     fn contradicts_itself(&self, node: Node) -> bool {
         let graph = self.graph;
-        let has_constants =
-            |node| (graph.node(node).conjuncts.iter()).all(|one| is_constant(graph, one.expr));
+        let has_constants = |node| {
+            graph
+                .node(node)
+                .conjuncts
+                .iter()
+                .all(|one| is_constant(graph, one.expr))
+        };
         has_constants(node)
             && (targets(graph, node).into_iter())
                 .all(|target| is_type(graph, target) && has_constants(target))
@@ -183,7 +197,7 @@ impl<'g> Variant<'g> {
                     .is_some_and(|route| self.is_fixed(&route))
             })
         };
-        let mut all = Vec::from_iter(own(node));
+        let mut all: Vec<_> = own(node).collect();
         for origin in graph
             .state(node)
             .into_iter()
@@ -235,7 +249,8 @@ impl<'g> Variant<'g> {
 
     /// Whether a selector names something that no input can add. `*table.key | "x"` does not.
     fn is_misspelt(&self, error: BottomId, node: Node, whole: Node, label: Label) -> bool {
-        let (graph, literals) = (self.graph, &self.graph.node(whole).structs);
+        let graph = self.graph;
+        let literals = &self.graph.node(whole).structs;
         if !self.failed_selectors.contains(&error) {
             return false;
         }
@@ -303,7 +318,8 @@ fn may_declare(graph: &Graph, literal: &StructInfo, label: Label) -> bool {
 
 /// Whether the top level of an expression has only literals, and definitions that it is unified with.
 fn is_constant(graph: &Graph, expr: ExprId) -> bool {
-    let (code, file) = (graph.code(), spans::of_expr(graph, expr).file);
+    let code = graph.code();
+    let file = spans::of_expr(graph, expr).file;
     let mut open = vec![(expr, true)];
     while let Some((expr, is_unified)) = open.pop() {
         // The value of a tag has a source of its own.
