@@ -1,7 +1,7 @@
 //! Lowers comprehensions.
 
 use super::lowering::Lowering;
-use super::scopes::{Binding, Scope};
+use super::scopes::{NameBinding, Scope};
 use crate::intern::Label;
 use crate::program::{
     ComprehensionId, Declared, Expr, ExprId, LoweredClause, LoweredComprehension, StructId,
@@ -24,9 +24,9 @@ impl<'c, 'a> Lowering<'c, 'a> {
                         ..Scope::default()
                     };
                     if let Some(key) = &for_.key {
-                        scope.names.insert(&key.name, Binding::FrameLabel);
+                        scope.names.insert(&key.name, NameBinding::FrameLabel);
                     }
-                    scope.names.insert(&for_.value.name, Binding::This);
+                    scope.names.insert(&for_.value.name, NameBinding::This);
                     self.enter(scope);
                     frames += 1;
                     clauses.push(LoweredClause::For { source });
@@ -40,8 +40,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
                         is_clause: true,
                         ..Scope::default()
                     };
-                    scope.names.insert(&binding.name.name, Binding::This);
-                    scope.watched.push((&binding.name, false));
+                    scope.names.insert(&binding.name.name, NameBinding::This);
+                    scope.must_be_used.push((&binding.name, false));
                     self.enter(scope);
                     frames += 1;
                     clauses.push(LoweredClause::Let(value));
@@ -54,7 +54,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                             is_clause: true,
                             ..Scope::default()
                         };
-                        scope.names.insert(&binding.name.name, Binding::This);
+                        scope.names.insert(&binding.name.name, NameBinding::This);
                         self.enter(scope);
                         frames += 1;
                         clauses.push(LoweredClause::TryLet(value));

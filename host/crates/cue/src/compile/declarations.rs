@@ -3,7 +3,7 @@
 use pravo_diag::codes;
 
 use super::lowering::Lowering;
-use super::scopes::{Binding, Scope};
+use super::scopes::{NameBinding, Scope};
 use crate::intern::is_identifier;
 use crate::program::{ExprId, LetId, LoweredLet};
 use crate::syntax::ast;
@@ -24,7 +24,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                     let id = LetId(self.code.lets.len() as u32 - 1);
                     if scope
                         .names
-                        .insert(&binding.name.name, Binding::Let(id))
+                        .insert(&binding.name.name, NameBinding::Let(id))
                         .is_some()
                     {
                         let text = format!(
@@ -33,7 +33,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                         );
                         self.error("cue.alias", text, binding.name.span, "rename one of them");
                     }
-                    scope.watched.push((&binding.name, false));
+                    scope.must_be_used.push((&binding.name, false));
                 }
                 _ => {}
             }
@@ -59,7 +59,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             } else {
                 scope
                     .names
-                    .insert(&identifier.name, Binding::Field(resolved));
+                    .insert(&identifier.name, NameBinding::Field(resolved));
             }
         }
         if let ast::Label::Literal(literal) = label {
@@ -74,10 +74,10 @@ impl<'c, 'a> Lowering<'c, 'a> {
         let Some(alias) = alias else { return };
         let meaning = match label {
             ast::Label::Pattern(_) => return,
-            ast::Label::Interpolation(interpolation) => Binding::Interpolated(interpolation),
-            ast::Label::Parenthesised(inner) => Binding::Dynamic(&inner.inner),
+            ast::Label::Interpolation(interpolation) => NameBinding::Interpolated(interpolation),
+            ast::Label::Parenthesised(inner) => NameBinding::Dynamic(&inner.inner),
             _ => match self.label_of(label) {
-                Some(label) => Binding::Field(label),
+                Some(label) => NameBinding::Field(label),
                 None => return,
             },
         };
@@ -88,7 +88,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             );
             self.error("cue.alias", text, alias.span, "rename one of them");
         }
-        scope.watched.push((alias, false));
+        scope.must_be_used.push((alias, false));
     }
 
     /// The name of a field's label, in `label~(K,V)`.
@@ -103,10 +103,12 @@ impl<'c, 'a> Lowering<'c, 'a> {
         };
         let meaning = match label {
             ast::Label::Pattern(_) => return,
-            ast::Label::Interpolation(interpolation) => Binding::InterpolatedLabel(interpolation),
-            ast::Label::Parenthesised(inner) => Binding::DynamicLabel(&inner.inner),
+            ast::Label::Interpolation(interpolation) => {
+                NameBinding::InterpolatedLabel(interpolation)
+            }
+            ast::Label::Parenthesised(inner) => NameBinding::DynamicLabel(&inner.inner),
             _ => match self.label_of(label) {
-                Some(label) => Binding::Label(label),
+                Some(label) => NameBinding::Label(label),
                 None => return,
             },
         };
@@ -134,7 +136,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         let Some(scope) = self.scopes.stack.pop() else {
             return;
         };
-        for (identifier, used) in scope.watched {
+        for (identifier, used) in scope.must_be_used {
             if !used {
                 let text = format!("unreferenced alias or let clause {}", identifier.name);
                 let is_type = self

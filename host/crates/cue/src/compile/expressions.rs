@@ -5,7 +5,7 @@ use std::sync::Arc;
 use pravo_diag::{Span, codes};
 
 use super::lowering::{ImportTarget, Lowering, unparenthesised};
-use super::scopes::{Binding, Scope};
+use super::scopes::{NameBinding, Scope};
 use crate::Number;
 use crate::program::{Core, DEFAULT, Element, Expr, ExprId, Operands, Operator, Slot};
 use crate::syntax::ast::{self, BinaryOperator, Expression, LiteralKind, UnaryOperator};
@@ -367,7 +367,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             },
         };
         if let Expression::Identifier(identifier) = &selector.operand
-            && let Some((_, Binding::Import(index))) = self.scopes.find(&identifier.name)
+            && let Some((_, NameBinding::Import(index))) = self.scopes.find(&identifier.name)
             && let Some(ImportTarget::Standard(package, _)) = self.targets.get(index)
         {
             let name: &str = &self.code.interner.get(label.text()).clone();

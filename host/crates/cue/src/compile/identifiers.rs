@@ -3,7 +3,7 @@
 use pravo_diag::{Span, codes};
 
 use super::lowering::{ImportTarget, Lowering};
-use super::scopes::Binding;
+use super::scopes::NameBinding;
 use super::standalone::standard;
 use crate::intern::Label;
 use crate::program::{Core, Expr, ExprId, Imported, Operator};
@@ -11,7 +11,7 @@ use crate::syntax::ast;
 use crate::{Kinds, Number};
 
 /// What other languages call something that CUE has.
-fn elsewhere(name: &str) -> Option<&'static str> {
+fn cue_spelling_of(name: &str) -> Option<&'static str> {
     Some(match name {
         "True" | "TRUE" | "yes" | "Yes" | "YES" | "on" | "On" | "ON" => "true",
         "False" | "FALSE" | "no" | "No" | "NO" | "off" | "Off" | "OFF" => "false",
@@ -35,7 +35,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             return self.code.add(Expr::Kind(Kinds::TOP), span);
         }
         if let Some((up, meaning)) = self.scopes.find(name) {
-            return self.meaning(up, meaning, span);
+            return self.lower_binding(up, meaning, span);
         }
         if let Some(label) = self.package_names.get(name) {
             return self.package_field(*label, span);
@@ -50,13 +50,13 @@ impl<'c, 'a> Lowering<'c, 'a> {
             return expr;
         }
         if let Some((up, meaning)) = self.scopes.find_hidden(name) {
-            return self.meaning(up, meaning, span);
+            return self.lower_binding(up, meaning, span);
         }
         if self.outer.is_some_and(|outer| outer.open) {
             let label = self.code.interner.identifier(name, self.package);
             return self.package_field(label, span);
         }
-        let help = self.advice(name);
+        let help = self.help_for_unknown_name(name);
         self.error(
             codes::CUE_REFERENCE,
             format!("reference \"{name}\" not found"),
@@ -67,7 +67,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
     }
 
     /// What is likely meant by a name that means nothing.
-    fn advice(&mut self, name: &str) -> String {
+    fn help_for_unknown_name(&mut self, name: &str) -> String {
         let may_search = !self.suggestions.are_exhausted();
         if may_search && self.scopes.is_quoted(name) {
             let aliased = if self.experiments.postfix_alias {
@@ -100,7 +100,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         } else {
             None
         };
-        let meant = near.or_else(|| elsewhere(name).map(str::to_owned));
+        let meant = near.or_else(|| cue_spelling_of(name).map(str::to_owned));
         meant
             .map(|meant| format!("did you mean \"{meant}\"?"))
             .unwrap_or_default()
@@ -120,39 +120,39 @@ impl<'c, 'a> Lowering<'c, 'a> {
         self.code.add(Expr::Select { base, label }, span)
     }
 
-    fn meaning(&mut self, up: u32, meaning: Binding<'a>, span: Span) -> ExprId {
+    fn lower_binding(&mut self, up: u32, meaning: NameBinding<'a>, span: Span) -> ExprId {
         let expr = match meaning {
-            Binding::Field(label) => Expr::Field { up, label },
-            Binding::Let(id) => Expr::Let { up, id: id.0 },
-            Binding::This => Expr::This { up },
-            Binding::FrameLabel => {
+            NameBinding::Field(label) => Expr::Field { up, label },
+            NameBinding::Let(id) => Expr::Let { up, id: id.0 },
+            NameBinding::This => Expr::This { up },
+            NameBinding::FrameLabel => {
                 self.code
                     .pattern_labels
                     .extend(self.scopes.pattern(up).map(|value| (span, value)));
                 Expr::FrameLabel { up }
             }
-            Binding::Dynamic(label) => {
+            NameBinding::Dynamic(label) => {
                 let index =
                     self.aliased_label(label.span(), span, |lowering| lowering.expression(label));
                 let base = self.code.add(Expr::This { up }, span);
                 Expr::Index { base, index }
             }
-            Binding::Interpolated(label) => {
+            NameBinding::Interpolated(label) => {
                 let index =
                     self.aliased_label(label.span, span, |lowering| lowering.interpolation(label));
                 let base = self.code.add(Expr::This { up }, span);
                 Expr::Index { base, index }
             }
-            Binding::Label(label) => Expr::Text(label.text()),
-            Binding::DynamicLabel(label) => {
+            NameBinding::Label(label) => Expr::Text(label.text()),
+            NameBinding::DynamicLabel(label) => {
                 return self
                     .aliased_label(label.span(), span, |lowering| lowering.expression(label));
             }
-            Binding::InterpolatedLabel(label) => {
+            NameBinding::InterpolatedLabel(label) => {
                 return self
                     .aliased_label(label.span, span, |lowering| lowering.interpolation(label));
             }
-            Binding::Import(index) => {
+            NameBinding::Import(index) => {
                 if let Some(used) = self.used_imports.get_mut(index) {
                     *used = true;
                 }
@@ -240,7 +240,13 @@ impl<'c, 'a> Lowering<'c, 'a> {
         Some(self.code.add(Expr::Core(core), span))
     }
 
-    fn between(&mut self, kinds: Kinds, low: Number, high: Option<Number>, span: Span) -> ExprId {
+    fn bounded_range(
+        &mut self,
+        kinds: Kinds,
+        low: Number,
+        high: Option<Number>,
+        span: Span,
+    ) -> ExprId {
         let mut operands = vec![self.code.add(Expr::Kind(kinds), span).0];
         let low = self.code.number(low, span);
         let at_least = Expr::Bound {
@@ -262,7 +268,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
 
     fn integer_range(&mut self, name: &str, span: Span) -> Option<ExprId> {
         if name == "rune" {
-            return Some(self.between(
+            return Some(self.bounded_range(
                 Kinds::INT,
                 Number::Int(0),
                 Some(Number::Int(0x0010_ffff)),
@@ -274,7 +280,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             None => (false, name.strip_prefix("int")?),
         };
         if unsigned && bits.is_empty() {
-            return Some(self.between(Kinds::INT, Number::Int(0), None, span));
+            return Some(self.bounded_range(Kinds::INT, Number::Int(0), None, span));
         }
         let bits: u32 = match bits {
             "8" | "16" | "32" | "64" | "128" => bits.parse().ok()?,
@@ -286,7 +292,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         } else {
             (-power(bits - 1), power(bits - 1) - 1)
         };
-        Some(self.between(
+        Some(self.bounded_range(
             Kinds::INT,
             Number::from(low),
             Some(Number::from(high)),
@@ -302,6 +308,6 @@ impl<'c, 'a> Lowering<'c, 'a> {
         };
         let high = text.parse::<bigdecimal::BigDecimal>().unwrap_or_default();
         let low = Number::from(-high.clone());
-        self.between(Kinds::NUMBER, low, Some(Number::from(high)), span)
+        self.bounded_range(Kinds::NUMBER, low, Some(Number::from(high)), span)
     }
 }

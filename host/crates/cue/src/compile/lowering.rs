@@ -66,7 +66,7 @@ pub(super) struct Lowering<'c, 'a> {
 }
 
 /// Where standard packages lie.
-pub(super) const STANDARD: &[&str] = &["", "encoding/", "crypto/", "text/", "math/"];
+pub(super) const STANDARD_PREFIXES: &[&str] = &["", "encoding/", "crypto/", "text/", "math/"];
 
 impl<'c, 'a> Lowering<'c, 'a> {
     pub fn new(

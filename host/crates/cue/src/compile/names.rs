@@ -1,6 +1,6 @@
 //! The names that one scope declares.
 
-use super::scopes::Binding;
+use super::scopes::NameBinding;
 use crate::Map;
 
 /// Up to this many names are searched one by one. Nearly all scopes are that small.
@@ -8,20 +8,20 @@ const FEW: usize = 16;
 
 /// What each name is bound to.
 #[derive(Default)]
-pub(super) struct Names<'a> {
-    entries: Vec<(&'a str, Binding<'a>)>,
+pub(super) struct ScopeNames<'a> {
+    entries: Vec<(&'a str, NameBinding<'a>)>,
     /// The position of each entry, if there are many.
     index: Option<Box<Map<&'a str, usize>>>,
 }
 
-impl<'a> Names<'a> {
+impl<'a> ScopeNames<'a> {
     /// Makes room for more names.
     pub fn reserve(&mut self, count: usize) {
         self.entries.reserve(count);
     }
 
     /// Binds a name. Returns what it was bound to before.
-    pub fn insert(&mut self, name: &'a str, binding: Binding<'a>) -> Option<Binding<'a>> {
+    pub fn insert(&mut self, name: &'a str, binding: NameBinding<'a>) -> Option<NameBinding<'a>> {
         if let Some((_, old)) = self.position(name).and_then(|at| self.entries.get_mut(at)) {
             return Some(std::mem::replace(old, binding));
         }
@@ -45,7 +45,7 @@ impl<'a> Names<'a> {
         }
     }
 
-    pub fn get(&self, name: &str) -> Option<&Binding<'a>> {
+    pub fn get(&self, name: &str) -> Option<&NameBinding<'a>> {
         self.entries
             .get(self.position(name)?)
             .map(|(_, binding)| binding)
@@ -59,7 +59,7 @@ impl<'a> Names<'a> {
         self.entries.is_empty()
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = &(&'a str, Binding<'a>)> {
+    pub fn iter(&self) -> impl Iterator<Item = &(&'a str, NameBinding<'a>)> {
         self.entries.iter()
     }
 

@@ -65,7 +65,7 @@ pub struct Main<'a> {
 }
 
 /// The package whose functions read comments.
-const DESCRIBING: &str = "encoding/openapi";
+const COMMENT_READING_PACKAGE: &str = "encoding/openapi";
 
 pub(super) struct Compiler<'l> {
     loader: &'l mut dyn Loader,
@@ -164,7 +164,7 @@ impl Compiler<'_> {
             let package = self.package(main.path, main.files);
             let scope = PackageScope::of(&mut self.code, main.path, package, main.files);
             let schema = embedding(main.schemas);
-            let schema = self.asked(main.path, &schema, &scope);
+            let schema = self.lower_standalone(main.path, &schema, &scope);
             self.add_file(PackageId::MAIN, schema);
         }
         let none = Map::default();
@@ -203,7 +203,8 @@ impl Compiler<'_> {
         let names = package_names(&mut self.code, path, files);
         let mut structs = Vec::new();
         let describes = |spec: &ast::ImportSpec| {
-            literal::plain_string(&spec.path.text).is_some_and(|path| path == DESCRIBING)
+            literal::plain_string(&spec.path.text)
+                .is_some_and(|path| path == COMMENT_READING_PACKAGE)
         };
         self.code.is_documented |= files.iter().flat_map(ast::File::imports).any(describes);
         for file in files {
@@ -340,16 +341,21 @@ impl Compiler<'_> {
             functions: &[],
             sensitive: Vec::new(),
         });
-        let id = self.asked(main.path, &fields(main.expressions), &scope);
+        let id = self.lower_standalone(main.path, &fields(main.expressions), &scope);
         self.add_file(index, id);
         index
     }
 
     /// Lowers a struct of expressions; again, where they refer to standard packages, with these
     /// imported.
-    pub(super) fn asked(&mut self, path: &str, file: &ast::File, scope: &PackageScope) -> StructId {
+    pub(super) fn lower_standalone(
+        &mut self,
+        path: &str,
+        file: &ast::File,
+        scope: &PackageScope,
+    ) -> StructId {
         let mut imports: Vec<(ImportTarget, String)> = Vec::new();
-        let told = self.diagnostics.len();
+        let earlier_diagnostics = self.diagnostics.len();
         loop {
             let targets: Vec<ImportTarget> = imports.iter().map(|(target, _)| *target).collect();
             let names: Vec<(&str, Span)> = imports
@@ -371,7 +377,7 @@ impl Compiler<'_> {
             if missing_imports.is_empty() {
                 return id;
             }
-            self.diagnostics.truncate(told);
+            self.diagnostics.truncate(earlier_diagnostics);
             for path in missing_imports {
                 let (target, name) = self.target(&path, NOWHERE);
                 if !imports.iter().any(|(_, other)| *other == name) {

@@ -2,14 +2,14 @@
 
 use pravo_diag::Span;
 
-use super::names::Names;
+use super::names::ScopeNames;
 use crate::intern::Label;
 use crate::program::LetId;
 use crate::syntax::ast::{Expression, Identifier, Interpolation};
 
 /// What a name is bound to. The depth of its scope is the number of frames up.
 #[derive(Clone, Copy)]
-pub(super) enum Binding<'a> {
+pub(super) enum NameBinding<'a> {
     /// A field of the scope's struct.
     Field(Label),
     /// A field whose label is computed.
@@ -35,9 +35,9 @@ pub(super) enum Binding<'a> {
 /// The names of one frame.
 #[derive(Default)]
 pub(super) struct Scope<'a> {
-    pub names: Names<'a>,
+    pub names: ScopeNames<'a>,
     /// Aliases and lets that must be used, each with whether it was.
-    pub watched: Vec<(&'a Identifier, bool)>,
+    pub must_be_used: Vec<(&'a Identifier, bool)>,
     /// An alias that the enclosing scope declares too. A use here counts there.
     pub repeated: Option<&'a str>,
     /// The `let` whose value is being lowered.
@@ -58,18 +58,18 @@ pub(super) struct Scope<'a> {
 impl<'a> Scope<'a> {
     /// Declares an alias of the node of the frame.
     pub fn declare(&mut self, name: &'a Identifier) {
-        self.names.insert(&name.name, Binding::This);
-        self.watched.push((name, false));
+        self.names.insert(&name.name, NameBinding::This);
+        self.must_be_used.push((name, false));
     }
 
     /// The aliases and lets that are declared here.
     fn bindings(&self) -> impl Iterator<Item = &'a Identifier> {
-        let watched = if self.is_clause {
+        let must_be_used = if self.is_clause {
             &[][..]
         } else {
-            &self.watched[..]
+            &self.must_be_used[..]
         };
-        watched
+        must_be_used
             .iter()
             .map(|(identifier, _)| *identifier)
             .chain(self.alias)
@@ -89,16 +89,16 @@ pub(super) struct Scopes<'a> {
 
 impl<'a> Scopes<'a> {
     /// What a name means, and how many frames up.
-    pub fn find(&mut self, name: &str) -> Option<(u32, Binding<'a>)> {
+    pub fn find(&mut self, name: &str) -> Option<(u32, NameBinding<'a>)> {
         self.search(name, false)
     }
 
     /// Like [`Self::find`], for a hidden name.
-    pub fn find_hidden(&mut self, name: &str) -> Option<(u32, Binding<'a>)> {
+    pub fn find_hidden(&mut self, name: &str) -> Option<(u32, NameBinding<'a>)> {
         self.search(name, true)
     }
 
-    fn search(&mut self, name: &str, is_hidden: bool) -> Option<(u32, Binding<'a>)> {
+    fn search(&mut self, name: &str, is_hidden: bool) -> Option<(u32, NameBinding<'a>)> {
         let (up, meaning, repeated) =
             self.stack
                 .iter()
@@ -114,7 +114,7 @@ impl<'a> Scopes<'a> {
         let declaring_scopes = if repeated { 2 } else { 1 };
         for scope in self.stack.iter_mut().rev().skip(up).take(declaring_scopes) {
             if let Some((_, is_used)) = scope
-                .watched
+                .must_be_used
                 .iter_mut()
                 .find(|(identifier, _)| identifier.name == name)
             {
@@ -138,7 +138,7 @@ impl<'a> Scopes<'a> {
             .stack
             .iter()
             .chain([new])
-            .all(|scope| scope.watched.is_empty() && scope.alias.is_none())
+            .all(|scope| scope.must_be_used.is_empty() && scope.alias.is_none())
         {
             return Vec::new();
         }
@@ -184,7 +184,7 @@ impl<'a> Scopes<'a> {
         let names = &self.stack.first()?.names;
         names
             .iter()
-            .find(|(_, meaning)| matches!(meaning, Binding::Import(other) if *other == index))
+            .find(|(_, meaning)| matches!(meaning, NameBinding::Import(other) if *other == index))
             .map(|(name, _)| *name)
     }
 

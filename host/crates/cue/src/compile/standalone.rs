@@ -1,7 +1,7 @@
 //! Standalone expressions, such as those of a command line. Their names are the fields of the main
 //! package.
 
-use super::lowering::{Lowering, OuterPackage, STANDARD};
+use super::lowering::{Lowering, OuterPackage, STANDARD_PREFIXES};
 use crate::Map;
 use crate::intern::{Label, is_identifier};
 use crate::program::{Code, NOWHERE, PackageId};
@@ -175,7 +175,7 @@ impl Lowering<'_, '_> {
 
 /// The path of the standard package of a name.
 pub(super) fn standard(name: &str) -> Option<String> {
-    STANDARD
+    STANDARD_PREFIXES
         .iter()
         .map(|front| format!("{front}{name}"))
         .find(|path| crate::packages::package(path).is_some())

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use pravo_diag::{Span, codes};
 
 use super::lowering::{Lowering, unparenthesised};
-use super::scopes::{Binding, Scope};
+use super::scopes::{NameBinding, Scope};
 use crate::intern::{Label, Text};
 use crate::program::{Declared, Expr, FieldDeclaration, Presence, Slot, StructId, StructLiteral};
 use crate::syntax::ast::{self, Expression};
@@ -18,7 +18,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             ..Scope::default()
         };
         for (index, (name, _)) in imports.iter().enumerate() {
-            scope.names.insert(name, Binding::Import(index));
+            scope.names.insert(name, NameBinding::Import(index));
         }
         let declarations: Vec<&ast::Declaration> = file.body().collect();
         let id = self.structure(scope, &declarations, file.span);
@@ -115,7 +115,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 }
             }
             ast::Declaration::Let(binding) => {
-                if let Some(Binding::Let(id)) = self.innermost_binding(&binding.name.name) {
+                if let Some(NameBinding::Let(id)) = self.innermost_binding(&binding.name.name) {
                     // In its own value, the name of a `let` refers to the `let` only if it has no
                     // other meaning.
                     self.scopes.hide(Some(&binding.name.name));
@@ -149,7 +149,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         }
     }
 
-    fn innermost_binding(&self, name: &str) -> Option<Binding<'a>> {
+    fn innermost_binding(&self, name: &str) -> Option<NameBinding<'a>> {
         self.scopes
             .stack
             .last()
@@ -201,14 +201,14 @@ impl<'c, 'a> Lowering<'c, 'a> {
         let mut frame = Scope::default();
         if let Some(postfix) = &field.alias {
             if let Some(key) = &postfix.label {
-                frame.names.insert(&key.name, Binding::FrameLabel);
+                frame.names.insert(&key.name, NameBinding::FrameLabel);
             }
             match label {
                 ast::Label::Identifier(_) | ast::Label::Literal(_) => {}
                 _ if postfix.field.name == "_" => {}
                 ast::Label::Pattern(_) => frame.declare(&postfix.field),
                 _ => {
-                    frame.names.insert(&postfix.field.name, Binding::This);
+                    frame.names.insert(&postfix.field.name, NameBinding::This);
                     frame.repeated = Some(&postfix.field.name);
                     frame.alias = Some(&postfix.field);
                 }
@@ -219,7 +219,9 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 let element = list.elements.first()?;
                 let pattern = match element {
                     Expression::Alias(inner) => {
-                        frame.names.insert(&inner.name.name, Binding::FrameLabel);
+                        frame
+                            .names
+                            .insert(&inner.name.name, NameBinding::FrameLabel);
                         frame.pattern = Some(unparenthesised(&field.value).span());
                         frame.alias = Some(&inner.name);
                         self.expression(&inner.value)
@@ -235,7 +237,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             }
             ast::Label::Interpolation(interpolation) => {
                 if let Some(alias) = alias {
-                    frame.names.insert(&alias.name, Binding::This);
+                    frame.names.insert(&alias.name, NameBinding::This);
                     frame.repeated = Some(&alias.name);
                     frame.alias = Some(alias);
                 }
@@ -291,8 +293,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 is_struct: true,
                 ..Scope::default()
             };
-            scope.names.insert(&alias.name.name, Binding::This);
-            scope.watched.push((&alias.name, false));
+            scope.names.insert(&alias.name.name, NameBinding::This);
+            scope.must_be_used.push((&alias.name, false));
             let declarations: Vec<&ast::Declaration> = structure.declarations.iter().collect();
             let id = self.structure(scope, &declarations, structure.span);
             let value = self.code.add(Expr::Struct(id.0), structure.span);
@@ -306,8 +308,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
         }
         let mut carried = false;
         if let Expression::Alias(alias) = value {
-            frame.names.insert(&alias.name.name, Binding::This);
-            frame.watched.push((&alias.name, false));
+            frame.names.insert(&alias.name.name, NameBinding::This);
+            frame.must_be_used.push((&alias.name, false));
             value = &alias.value;
             carried = true;
         }

@@ -11,7 +11,7 @@ use crate::schedule::{pending, queue, sealing};
 use crate::{Kinds, Node};
 
 /// How often one attempt may start over because the node got a conjunct.
-const ROUNDS: u64 = 10_000;
+const MAXIMUM_ROUNDS: u64 = 10_000;
 
 /// After this many passes over the tasks of a node, sorting them is likely to pay.
 const UNSORTED_PASSES: usize = 8;
@@ -36,14 +36,14 @@ impl Evaluator {
             let read = self.tracer.end_reads(outer);
             pointed?;
             self.tracer.add_to(&mut self.graph, node, read);
-            self.settled(node);
+            self.mark_settled(node);
             return Ok(());
         }
         // A stage that adds a conjunct starts the next round.
-        for _ in 0..ROUNDS {
+        for _ in 0..MAXIMUM_ROUNDS {
             self.expand(node)?;
             if self.is_plain_scalar(node) {
-                self.settled(node);
+                self.mark_settled(node);
                 return Ok(());
             }
             match self.run_tasks(node) {
@@ -88,13 +88,13 @@ impl Evaluator {
                 self.graph.state_mut(node).clear_waits();
                 return Err(Stop::Wait(Wait::Sealed(node)));
             }
-            self.settled(node);
+            self.mark_settled(node);
             return Ok(());
         }
         Err(self.budget.exceed(
             &self.graph,
             "rounds for one value",
-            ROUNDS,
+            MAXIMUM_ROUNDS,
             node,
             ExprId::NONE,
         ))
@@ -133,7 +133,7 @@ impl Evaluator {
             && sealing::is_sealed(&self.graph, node)
     }
 
-    fn settled(&mut self, node: Node) {
+    fn mark_settled(&mut self, node: Node) {
         // A failed node is marked too, since its message may contain the value.
         self.tracer.mark_attributes(&mut self.graph, node);
         self.graph.node_mut(node).phase = Phase::Settled;

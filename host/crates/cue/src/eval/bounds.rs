@@ -88,7 +88,7 @@ impl Evaluator {
             Operand::Node(target) => {
                 // A type that is written as the operand never becomes concrete.
                 let is_type = matches!(self.program.code.expr(operand), Expr::Kind(kinds) if kinds != Kinds::TOP);
-                let val = if is_type || self.graph.is_composite(target) {
+                let evaluated = if is_type || self.graph.is_composite(target) {
                     let reason = Reason::Text(format!(
                         "invalid operand for bound {}: {}",
                         operator.text(),
@@ -98,7 +98,7 @@ impl Evaluator {
                 } else {
                     self.not_concrete(target, operand, node)
                 };
-                self.unify_operand(node, val, conjunct)
+                self.unify_operand(node, evaluated, conjunct)
             }
         }
     }

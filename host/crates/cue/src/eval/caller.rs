@@ -15,7 +15,7 @@ use crate::{Kinds, Node, Value};
 const NESTED_CHECKS: usize = 32;
 
 /// The evaluator as a function of a standard package sees it.
-pub(super) struct Caller<'s> {
+pub(super) struct FunctionHost<'s> {
     pub eval: &'s mut Evaluator,
 
     /// The nodes of the arguments that need not be concrete.
@@ -25,7 +25,7 @@ pub(super) struct Caller<'s> {
     pub is_unknown: bool,
 }
 
-impl Caller<'_> {
+impl FunctionHost<'_> {
     /// Runs a function, unless it has to wait.
     pub fn call(mut self, function: Function, arguments: &[Value]) -> Run<Result<Value, Failure>> {
         self.eval.calls.is_cyclic = false;
@@ -63,7 +63,7 @@ impl Caller<'_> {
         })?;
         let subject = self.subject();
         self.probe(constraint, value, true, |eval, probe| {
-            let result = meets(eval, probe, demand)?;
+            let result = meets_demand(eval, probe, demand)?;
             if result.is_ok()
                 && let Some(subject) = subject
                 && let Some(rule) = eval.graph.node(constraint).conjuncts.first().copied()
@@ -122,7 +122,7 @@ impl Caller<'_> {
     }
 }
 
-impl Host for Caller<'_> {
+impl Host for FunctionHost<'_> {
     fn accepts(&mut self, constraint: Node, value: &Value, demand: Demand) -> Result<(), Failure> {
         let check = (
             self.eval
@@ -145,7 +145,7 @@ impl Host for Caller<'_> {
             self.accepts_given(constraint, value.clone(), demand)
         } else {
             self.probe(constraint, value.clone(), false, |eval, probe| {
-                meets(eval, probe, demand)
+                meets_demand(eval, probe, demand)
             })
         };
         self.eval.calls.accepting.pop();
@@ -186,7 +186,7 @@ impl Host for Caller<'_> {
     }
 
     fn read(&mut self, handle: Node) -> Result<Value, Failure> {
-        one_level(self.eval, handle).unwrap_or_else(|stop| {
+        read_one_level(self.eval, handle).unwrap_or_else(|stop| {
             self.eval.calls.interrupted = Some(stop);
             Err(Failure::incomplete("an argument is not known yet"))
         })
@@ -256,7 +256,7 @@ impl Host for Caller<'_> {
 }
 
 /// Whether the unification of a value and a constraint meets a demand.
-fn meets(eval: &mut Evaluator, probe: Node, demand: Demand) -> Run<Result<(), Failure>> {
+fn meets_demand(eval: &mut Evaluator, probe: Node, demand: Demand) -> Run<Result<(), Failure>> {
     if eval.has_final_error(probe)? {
         return Ok(Err(Failure::Eval(
             eval.report().bottom_text(eval.graph.final_error_in(probe)),
@@ -296,7 +296,7 @@ fn is_less(eval: &mut Evaluator, probe: Node) -> Run<Result<Option<bool>, Failur
 }
 
 /// See [`Host::read`].
-fn one_level(eval: &mut Evaluator, handle: Node) -> Run<Result<Value, Failure>> {
+fn read_one_level(eval: &mut Evaluator, handle: Node) -> Run<Result<Value, Failure>> {
     let unknown = |kinds| {
         Ok(Ok(Value::Partial {
             kinds,

@@ -4,7 +4,7 @@ use std::fmt::Display;
 
 use pravo_cue_library::packages::element_kinds;
 
-use super::caller::Caller;
+use super::caller::FunctionHost;
 use super::evaluator::Evaluator;
 use crate::builtin::{Failure, Function};
 use crate::graph::{
@@ -24,7 +24,7 @@ impl Evaluator {
         env: FrameId,
         at: Node,
     ) -> Run<Operand> {
-        let function = self.called(operands, env, at)?;
+        let function = self.function_operand(operands, env, at)?;
         match self.program.code.expr(function) {
             Expr::Core(core) => match core {
                 Core::Len => self.len(expr, operands, env, at),
@@ -45,14 +45,14 @@ impl Evaluator {
                 Ok((_, package, function)) => {
                     self.call_function(expr, package, function, operands, env, at)
                 }
-                Err(val) => Ok(val),
+                Err(evaluated) => Ok(evaluated),
             },
         }
     }
 
     /// The function operand of a call, looking through fields and `let`s that rename a predeclared
     /// function.
-    fn called(&mut self, operands: Operands, env: FrameId, at: Node) -> Run<ExprId> {
+    fn function_operand(&mut self, operands: Operands, env: FrameId, at: Node) -> Run<ExprId> {
         let written = self.program.code.callee(operands);
         if !self.program.code.is_reference(written) {
             self.note_order_free_argument(written, operands);
@@ -89,7 +89,9 @@ impl Evaluator {
                 Operand::Bottom(bottom) if errors::is_undefined(&self.graph, bottom) => {
                     (None, None)
                 }
-                val @ (Operand::Bottom(_) | Operand::Unknown(_)) => return Ok(Err(val)),
+                evaluated @ (Operand::Bottom(_) | Operand::Unknown(_)) => {
+                    return Ok(Err(evaluated));
+                }
                 Operand::Scalar(_) => (None, None),
                 Operand::Node(node) => (function_of(&self.graph, node), Some(node)),
             },
@@ -158,7 +160,7 @@ impl Evaluator {
         conjunct: Conjunct,
         operands: Operands,
     ) -> Run<()> {
-        let function = self.called(operands, conjunct.env, node)?;
+        let function = self.function_operand(operands, conjunct.env, node)?;
         match self.program.code.expr(function) {
             Expr::Core(
                 core @ (Core::Close
@@ -170,15 +172,15 @@ impl Evaluator {
                 | Core::MatchIf),
             ) => self.unify_predeclared(node, conjunct, core, operands),
             Expr::Core(_) => {
-                let val = self.call(conjunct.expr, operands, conjunct.env, node)?;
-                self.unify_operand(node, val, conjunct)
+                let evaluated = self.call(conjunct.expr, operands, conjunct.env, node)?;
+                self.unify_operand(node, evaluated, conjunct)
             }
             _ => match self.callee(function, conjunct.expr, conjunct.env, node)? {
                 Ok((index, _, function)) if makes_validator(function, operands) => {
                     self.unify_validator(node, conjunct, index, function, operands)
                 }
                 Ok((_, package, function)) => {
-                    let val = self.call_function(
+                    let evaluated = self.call_function(
                         conjunct.expr,
                         package,
                         function,
@@ -186,9 +188,9 @@ impl Evaluator {
                         conjunct.env,
                         node,
                     )?;
-                    self.unify_operand(node, val, conjunct)
+                    self.unify_operand(node, evaluated, conjunct)
                 }
-                Err(val) => self.unify_operand(node, val, conjunct),
+                Err(evaluated) => self.unify_operand(node, evaluated, conjunct),
             },
         }
     }
@@ -296,7 +298,7 @@ impl Evaluator {
         self.budget.charge(size);
         self.budget.reserve(&self.graph, size, at, expr)?;
         let nodes = self.argument_nodes(function, operands, env, at)?;
-        match (Caller {
+        match (FunctionHost {
             eval: self,
             arguments: nodes,
             validates: false,

@@ -11,7 +11,7 @@ use crate::{Kinds, Node, Set};
 
 /// How many references a node follows before it takes shortcuts. Messages and field order use
 /// these.
-const FOLLOWED: usize = 8;
+const REFERENCES_BEFORE_SHORTCUT: usize = 8;
 
 impl Evaluator {
     /// Replaces the target of a reference by the end of its chain, or by the scalar there, if the
@@ -24,7 +24,7 @@ impl Evaluator {
             || self
                 .graph
                 .state(node)
-                .is_none_or(|state| state.origins.len() < FOLLOWED)
+                .is_none_or(|state| state.origins.len() < REFERENCES_BEFORE_SHORTCUT)
         {
             return Ok(target);
         }

@@ -19,7 +19,7 @@ use crate::rules::{completion, cycles, embedding, errors};
 use crate::{Kinds, Node};
 
 /// The result of the clauses.
-enum Yield {
+enum ClausesOutcome {
     /// The frame of each iteration.
     Frames(Vec<FrameId>),
     /// The result depends on an unknown. Each possible iteration has its frame, and the number of
@@ -30,10 +30,10 @@ enum Yield {
 
 impl Evaluator {
     /// Runs the clauses: the frames that the body is evaluated in.
-    fn clauses(&mut self, node: Node, id: ComprehensionId, env: FrameId) -> Run<Yield> {
+    fn clauses(&mut self, node: Node, id: ComprehensionId, env: FrameId) -> Run<ClausesOutcome> {
         let program = Arc::clone(&self.program);
         let Some(comprehension) = program.code.comprehension(id) else {
-            return Ok(Yield::Frames(Vec::new()));
+            return Ok(ClausesOutcome::Frames(Vec::new()));
         };
         let mut frames = vec![env];
         let mut unknown = Vec::new();
@@ -57,7 +57,7 @@ impl Evaluator {
         }
         self.await_parts(stop)?;
         if let Some(bottom) = bottom {
-            return Ok(Yield::Bottom(bottom));
+            return Ok(ClausesOutcome::Bottom(bottom));
         }
         if !unknown.is_empty() {
             unknown.extend(
@@ -65,10 +65,10 @@ impl Evaluator {
                     .into_iter()
                     .map(|frame| (frame, comprehension.clauses.len())),
             );
-            return Ok(Yield::Unknown(unknown));
+            return Ok(ClausesOutcome::Unknown(unknown));
         }
 
-        Ok(Yield::Frames(frames))
+        Ok(ClausesOutcome::Frames(frames))
     }
 
     /// Runs one clause in one frame. Returns the error or unknown that stops it, if any.
@@ -251,12 +251,14 @@ impl Evaluator {
         // A secret condition marks the fields that it adds. A secret `for` source also gives labels, so
         // it marks the whole struct.
         let is_loop = |clause: &LoweredClause| matches!(clause, LoweredClause::For { .. });
-        if !matches!(outcome, Yield::Bottom(_)) && !comprehension.clauses.iter().any(is_loop) {
+        if !matches!(outcome, ClausesOutcome::Bottom(_))
+            && !comprehension.clauses.iter().any(is_loop)
+        {
             self.tracer.marks_become_guards();
         }
         let rule = Rule { node, id, env };
         match outcome {
-            Yield::Unknown(iterations) => {
+            ClausesOutcome::Unknown(iterations) => {
                 self.log.iterations.record(rule, iterations.iter().copied());
                 self.skip_iterations(node, id, env, &iterations);
                 self.graph.set(node, Flags::OPEN_ENDED);
@@ -264,11 +266,11 @@ impl Evaluator {
                 self.tracer.note_open(&mut self.graph, node, id);
                 Ok(())
             }
-            Yield::Bottom(bottom) => {
+            ClausesOutcome::Bottom(bottom) => {
                 self.graph.fail(node, bottom);
                 Ok(())
             }
-            Yield::Frames(frames) => {
+            ClausesOutcome::Frames(frames) => {
                 let complete = |frame: &FrameId| (*frame, comprehension.clauses.len());
                 self.log
                     .iterations
@@ -340,16 +342,16 @@ impl Evaluator {
                     match self.clauses(node, ComprehensionId(*id), conjunct.env) {
                         Err(Stop::Limit) => return Err(Stop::Limit),
                         Err(other) => stop = stop.or(Some(other)),
-                        Ok(Yield::Unknown(_)) => {
+                        Ok(ClausesOutcome::Unknown(_)) => {
                             unknown = true;
                             self.tracer
                                 .note_open(&mut self.graph, node, ComprehensionId(*id));
                         }
-                        Ok(Yield::Bottom(bottom)) => {
+                        Ok(ClausesOutcome::Bottom(bottom)) => {
                             self.graph.fail(node, bottom);
                             return Ok(());
                         }
-                        Ok(Yield::Frames(frames)) => {
+                        Ok(ClausesOutcome::Frames(frames)) => {
                             if let Some(cause) = self.unknown_order_of_elements(
                                 conjunct.expr,
                                 comprehension.value,

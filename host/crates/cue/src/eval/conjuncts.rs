@@ -342,8 +342,8 @@ impl Evaluator {
             Expr::Call(operands) => self.unify_call(node, conjunct, operands),
             Expr::Core(_) | Expr::Function(_) => self.unify_function(node, conjunct),
             _ => {
-                let val = self.eval(conjunct.expr, conjunct.env, node)?;
-                self.unify_operand(node, val, conjunct)
+                let evaluated = self.eval(conjunct.expr, conjunct.env, node)?;
+                self.unify_operand(node, evaluated, conjunct)
             }
         }
     }
@@ -376,10 +376,10 @@ impl Evaluator {
     pub(super) fn unify_operand(
         &mut self,
         node: Node,
-        val: Operand,
+        evaluated: Operand,
         conjunct: Conjunct,
     ) -> Run<()> {
-        match val {
+        match evaluated {
             Operand::Scalar(scalar) => self.unify_scalar(node, scalar, conjunct.expr),
             Operand::Node(target) => self.unify_reference(node, target, conjunct, false),
             Operand::Unknown(kinds) => {

@@ -26,7 +26,7 @@ const REPETITIONS: usize = 10_000;
 const NESTED_FORKS: usize = 100;
 
 /// A disjunction and the branches of it that are left.
-struct Group {
+struct OpenDisjunction {
     disjunction: Conjunct,
     left: Branches,
 }
@@ -151,8 +151,8 @@ impl Evaluator {
     }
 
     /// Makes a fork for each branch of the first disjunction.
-    fn fork(&mut self, node: Node, groups: SmallVec<[Group; 1]>) -> Run<()> {
-        let Some(Group { disjunction, left }) = groups.into_iter().next() else {
+    fn fork(&mut self, node: Node, groups: SmallVec<[OpenDisjunction; 1]>) -> Run<()> {
+        let Some(OpenDisjunction { disjunction, left }) = groups.into_iter().next() else {
             return Ok(());
         };
         if self
@@ -212,7 +212,7 @@ impl Evaluator {
 
     /// The disjunctions of a node with their remaining branches, or `None` if filtering decided
     /// one.
-    fn filter_disjunctions(&mut self, node: Node) -> Run<Option<SmallVec<[Group; 1]>>> {
+    fn filter_disjunctions(&mut self, node: Node) -> Run<Option<SmallVec<[OpenDisjunction; 1]>>> {
         let mut disjunctions: SmallVec<[Conjunct; 2]> =
             self.graph.state(node).map_or_else(SmallVec::new, |state| {
                 SmallVec::from_slice(&state.disjunctions)
@@ -250,7 +250,7 @@ impl Evaluator {
                     }
                     return Ok(None);
                 }
-                _ => groups.push(Group { disjunction, left }),
+                _ => groups.push(OpenDisjunction { disjunction, left }),
             }
         }
         Ok(Some(groups))
@@ -281,7 +281,7 @@ impl Evaluator {
     }
 
     /// Decides disjunctions of literal scalars and kinds without forks.
-    fn decide_scalars(&mut self, node: Node, groups: &[Group]) -> Run<Option<bool>> {
+    fn decide_scalars(&mut self, node: Node, groups: &[OpenDisjunction]) -> Run<Option<bool>> {
         let data = self.graph.node(node);
         if !data.arcs.is_empty()
             || !data.structs.is_empty()
@@ -326,7 +326,7 @@ impl Evaluator {
             value: Disjunct::Kinds(base),
             combinations,
         }];
-        for Group { disjunction, left } in groups {
+        for OpenDisjunction { disjunction, left } in groups {
             let occurrences = branches::repetitions(&self.graph, node, *disjunction);
             let mut next: Vec<Leaf> = Vec::new();
             let mut places: Map<Disjunct, usize> = Map::default();
@@ -371,7 +371,12 @@ impl Evaluator {
     }
 
     /// Decides small disjunctions of which at most one has a default.
-    fn decide_few(&mut self, node: Node, base: Kinds, groups: &[Group]) -> Run<Option<bool>> {
+    fn decide_few(
+        &mut self,
+        node: Node,
+        base: Kinds,
+        groups: &[OpenDisjunction],
+    ) -> Run<Option<bool>> {
         let mut all: SmallVec<[(Disjunct, bool); 4]> =
             SmallVec::from_slice(&[(Disjunct::Kinds(base), false)]);
         for group in groups {
@@ -514,7 +519,7 @@ impl Evaluator {
 
 /// Whether a disjunction is the `null | T` of a template. If the node is asked for, the answer
 /// decides it, also where the node is an attribute itself.
-fn is_attribute_type(graph: &Graph, group: &Group) -> bool {
+fn is_attribute_type(graph: &Graph, group: &OpenDisjunction) -> bool {
     graph.info(group.disjunction.info).hosted != Hosted::No
         && matches!(group.left.as_slice(), [null, _] if graph.code().possible_kinds(null.expr) == Kinds::NULL)
         && group
@@ -524,7 +529,7 @@ fn is_attribute_type(graph: &Graph, group: &Group) -> bool {
 }
 
 /// Whether a disjunction has only types, as `string | null` does.
-fn is_union_of_types(graph: &Graph, group: &Group) -> bool {
+fn is_union_of_types(graph: &Graph, group: &OpenDisjunction) -> bool {
     let code = graph.code();
     group.left.iter().all(|branch| {
         matches!(code.expr(branch.expr), Expr::Kind(_))

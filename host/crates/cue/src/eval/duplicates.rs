@@ -10,15 +10,15 @@ use crate::intern::Label;
 use crate::rules::{closedness, equality, structs};
 
 /// Labels of fields, grouped by the path of their struct.
-type Fields = Vec<(String, Vec<Label>)>;
+type LabelsByPath = Vec<(String, Vec<Label>)>;
 
 /// The unset optional fields in a value that admit less than they declare.
 #[derive(Default, PartialEq)]
 struct Restrictions {
     /// Those that a closed struct does not allow.
-    refused: Fields,
+    refused: LabelsByPath,
     /// Those that a pattern applies to.
-    narrowed: Fields,
+    narrowed: LabelsByPath,
 }
 
 impl Restrictions {

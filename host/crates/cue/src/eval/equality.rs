@@ -185,10 +185,10 @@ impl Evaluator {
     }
 
     /// Whether a struct or list has a part that is not known yet.
-    pub(super) fn has_unknown_part(&mut self, val: Operand) -> Run<bool> {
-        let mut open = vec![val];
-        while let Some(val) = open.pop() {
-            match val {
+    pub(super) fn has_unknown_part(&mut self, evaluated: Operand) -> Run<bool> {
+        let mut open = vec![evaluated];
+        while let Some(evaluated) = open.pop() {
+            match evaluated {
                 Operand::Unknown(_) => return Ok(true),
                 Operand::Node(node) if self.graph.has(node, Flags::OPEN_ENDED | Flags::UNKNOWN) => {
                     return Ok(true);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use pravo_diag::Span;
 
-use super::members::Members;
+use super::members::WrappedMembers;
 use super::missing::MissingInputs;
 use super::recheck::Recheck;
 use super::stalls::Retried;
@@ -41,16 +41,16 @@ pub(crate) struct Evaluator {
     pub effects: Effects,
     pub log: Log,
     pub recheck: Recheck,
-    pub(super) reading: Reading,
+    pub(super) reading: CurrentReader,
     pub(super) memo: Memo,
-    pub(super) calls: Calls,
+    pub(super) calls: RunningCalls,
     pub(super) unknown_orders: UnknownOrders,
     suggestions: Suggestions,
 }
 
 /// Who reads, and what for.
 #[derive(Clone, Copy)]
-pub(super) struct Reading {
+pub(super) struct CurrentReader {
     /// The node that is being settled.
     pub node: Node,
     /// Whether it evaluates the operand of a test for presence.
@@ -93,7 +93,7 @@ pub(super) struct Memo {
 
 /// The functions and validators that are running.
 #[derive(Default)]
-pub(super) struct Calls {
+pub(super) struct RunningCalls {
     /// Each running `matchN`, `matchIf` or `==x`, with the size of its data if all of that is
     /// known.
     pub checking: Vec<(ExprId, Option<usize>)>,
@@ -105,10 +105,10 @@ pub(super) struct Calls {
     pub interrupted: Option<Stop>,
     /// Whether the running function was given a constraint that contains its own call.
     pub is_cyclic: bool,
-    pub members: Members,
+    pub members: WrappedMembers,
 }
 
-impl Calls {
+impl RunningCalls {
     /// The code of the final error that a function has returned.
     pub fn failure_code(&self) -> ErrorCode {
         if self.is_cyclic {
@@ -136,12 +136,12 @@ impl Evaluator {
             effects: Effects::default(),
             log: Log::default(),
             recheck: Recheck::default(),
-            reading: Reading {
+            reading: CurrentReader {
                 node: NO_NODE,
                 is_test: false,
             },
             memo: Memo::default(),
-            calls: Calls::default(),
+            calls: RunningCalls::default(),
             unknown_orders: UnknownOrders::default(),
             suggestions: Suggestions::default(),
             program,

@@ -131,7 +131,10 @@ impl Evaluator {
             let Some(arc) = self.graph.find_arc(node, field.label) else {
                 continue;
             };
-            let conflicts = match (self.program.code.expr(field.slot.value), self.peek(arc)?) {
+            let conflicts = match (
+                self.program.code.expr(field.slot.value),
+                self.known_scalar(arc)?,
+            ) {
                 (_, None) => false,
                 (Expr::Kind(kinds), Some(scalar)) => {
                     !self.graph.scalars.kind(scalar).intersects(kinds)
@@ -147,7 +150,7 @@ impl Evaluator {
     }
 
     /// The scalar of an arc, if it is known by now.
-    fn peek(&mut self, arc: Node) -> Run<Option<Scalar>> {
+    fn known_scalar(&mut self, arc: Node) -> Run<Option<Scalar>> {
         self.try_settle(arc)?;
         if self.may_be_outstanding(arc) {
             return Ok(None);
@@ -208,11 +211,11 @@ impl Evaluator {
             let Some(other) = self.graph.find_arc(target, self.graph.node(arc).label) else {
                 continue;
             };
-            let (known, kinds) = self.certain(target, other)?;
+            let (known, kinds) = self.certain_scalar_and_kinds(target, other)?;
             if known.is_none() && kinds == Kinds::TOP {
                 continue;
             }
-            if let Some(own) = self.peek(arc)?
+            if let Some(own) = self.known_scalar(arc)?
                 && !known.map_or(kinds.intersects(self.graph.scalars.kind(own)), |known| {
                     self.graph.scalars.same(own, known)
                 })
@@ -239,13 +242,17 @@ impl Evaluator {
 
     /// The scalar and kinds that a field has in every instance of its struct. Conjuncts that depend
     /// on sibling fields are ignored.
-    fn certain(&mut self, within: Node, field: Node) -> Run<(Option<Scalar>, Kinds)> {
+    fn certain_scalar_and_kinds(
+        &mut self,
+        within: Node,
+        field: Node,
+    ) -> Run<(Option<Scalar>, Kinds)> {
         let conjuncts = &self.graph.node(field).conjuncts;
         if conjuncts.iter().all(|conjunct| {
             !self.graph.info(conjunct.info).conditional
                 && branches::is_context_free(&self.graph, within, *conjunct)
         }) {
-            let scalar = self.peek(field)?;
+            let scalar = self.known_scalar(field)?;
             if self.missing.is_active && self.graph.error_code(field) == Some(ErrorCode::Eval) {
                 return Ok((None, Kinds::TOP));
             }

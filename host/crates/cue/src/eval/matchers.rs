@@ -24,7 +24,7 @@ const REENTRIES: usize = 2;
 type Mismatch = (ErrorCode, Reason);
 
 /// The result of a validator.
-enum Verdict {
+enum MatchVerdict {
     Satisfied,
     Undecided(TraceId),
     Violated(Mismatch),
@@ -52,10 +52,10 @@ impl Evaluator {
         conjunct: Conjunct,
         core: Core,
         operands: Operands,
-        full: bool,
+        has_value_argument: bool,
     ) -> Run<()> {
         let mut nodes = Vec::new();
-        let first_argument = if full { 2 } else { 1 };
+        let first_argument = if has_value_argument { 2 } else { 1 };
         for index in first_argument..operands.count {
             let target = self.inline_node(
                 self.program.code.operand(operands, index),
@@ -94,14 +94,14 @@ impl Evaluator {
             env: conjunct.env,
             check: Check::Match(core, nodes.into()),
         };
-        if full {
+        if has_value_argument {
             let value =
                 self.inline_node(self.program.code.operand(operands, 1), conjunct.env, node);
             self.ensure(value)?;
             let result = match self.check_match(&validator, value)? {
-                Verdict::Satisfied => Operand::Scalar(Scalar::Bool(true)),
-                Verdict::Violated(_) => Operand::Scalar(Scalar::Bool(false)),
-                Verdict::Undecided(cause) => {
+                MatchVerdict::Satisfied => Operand::Scalar(Scalar::Bool(true)),
+                MatchVerdict::Violated(_) => Operand::Scalar(Scalar::Bool(false)),
+                MatchVerdict::Undecided(cause) => {
                     self.tracer.add_read(cause);
                     Operand::Unknown(Kinds::BOOL)
                 }
@@ -151,34 +151,34 @@ impl Evaluator {
         let checked = self.check_match(validator, value);
         self.calls.checking.pop();
         Ok(match checked? {
-            Verdict::Satisfied => None,
-            Verdict::Violated(mismatch) => Some(mismatch),
-            Verdict::Undecided(cause) => {
+            MatchVerdict::Satisfied => None,
+            MatchVerdict::Violated(mismatch) => Some(mismatch),
+            MatchVerdict::Undecided(cause) => {
                 undecided::note_skipped(&mut self.graph, value, validator.expr, cause);
                 None
             }
         })
     }
 
-    fn check_match(&mut self, validator: &Validator, value: Node) -> Run<Verdict> {
+    fn check_match(&mut self, validator: &Validator, value: Node) -> Run<MatchVerdict> {
         match &validator.check {
             Check::Match(core, arguments) => match (core, &**arguments) {
                 (Core::MatchN, [count, list]) => self.check_match_n(*count, *list, value),
                 (Core::MatchIf, [condition, then, otherwise]) => {
                     self.check_match_if(*condition, *then, *otherwise, value)
                 }
-                _ => Ok(Verdict::Satisfied),
+                _ => Ok(MatchVerdict::Satisfied),
             },
             Check::Equality(operator, target) => Ok(self
                 .check_equality(value, *target, *operator)?
-                .map_or(Verdict::Satisfied, |(code, text)| {
-                    Verdict::Violated((code, Reason::Text(text)))
+                .map_or(MatchVerdict::Satisfied, |(code, text)| {
+                    MatchVerdict::Violated((code, Reason::Text(text)))
                 })),
-            Check::Call(..) => Ok(Verdict::Satisfied),
+            Check::Call(..) => Ok(MatchVerdict::Satisfied),
         }
     }
 
-    fn check_match_n(&mut self, count: Node, list: Node, value: Node) -> Run<Verdict> {
+    fn check_match_n(&mut self, count: Node, list: Node, value: Node) -> Run<MatchVerdict> {
         let list = self.graph.deref(list);
         let constraints = self
             .graph
@@ -189,7 +189,7 @@ impl Evaluator {
         let mut cause = TraceId::NONE;
         let data = self.as_data(value)?;
         for constraint in &constraints {
-            match self.unification(*constraint, value, data)? {
+            match self.try_constraint(*constraint, value, data)? {
                 Unification::Valid => matched += 1,
                 Unification::Incomplete => open += 1,
                 Unification::Undecided(unknowns) => {
@@ -201,10 +201,10 @@ impl Evaluator {
         }
         let holds = self.admits(count, Scalar::Int(matched));
         if (1..=undecided).any(|more| self.admits(count, Scalar::Int(matched + more)) != holds) {
-            return Ok(Verdict::Undecided(cause));
+            return Ok(MatchVerdict::Undecided(cause));
         }
         if holds {
-            return Ok(Verdict::Satisfied);
+            return Ok(MatchVerdict::Satisfied);
         }
         let later = (1..=open).any(|more| self.admits(count, Scalar::Int(matched + more)));
         let code = if later {
@@ -212,7 +212,7 @@ impl Evaluator {
         } else {
             ErrorCode::Eval
         };
-        Ok(Verdict::Violated((
+        Ok(MatchVerdict::Violated((
             code,
             Reason::Text(format!(
                 "invalid value: {matched} of {} constraints of matchN match",
@@ -227,21 +227,21 @@ impl Evaluator {
         then: Node,
         otherwise: Node,
         value: Node,
-    ) -> Run<Verdict> {
+    ) -> Run<MatchVerdict> {
         let data = self.as_data(value)?;
-        let (branch, name) = match self.unification(condition, value, data)? {
+        let (branch, name) = match self.try_constraint(condition, value, data)? {
             Unification::Valid => (then, "then"),
-            Unification::Undecided(cause) => return Ok(Verdict::Undecided(cause)),
+            Unification::Undecided(cause) => return Ok(MatchVerdict::Undecided(cause)),
             _ => (otherwise, "else"),
         };
-        let code = match self.unification(branch, value, data)? {
-            Unification::Valid => return Ok(Verdict::Satisfied),
-            Unification::Undecided(cause) => return Ok(Verdict::Undecided(cause)),
+        let code = match self.try_constraint(branch, value, data)? {
+            Unification::Valid => return Ok(MatchVerdict::Satisfied),
+            Unification::Undecided(cause) => return Ok(MatchVerdict::Undecided(cause)),
             Unification::Incomplete => ErrorCode::Incomplete,
             Unification::Cyclic => ErrorCode::Structural,
             Unification::Invalid(bottom) => self.graph.code_of(bottom),
         };
-        Ok(Verdict::Violated((
+        Ok(MatchVerdict::Violated((
             code,
             Reason::Text(format!(
                 "invalid value: it does not satisfy the {name} part of matchIf"
@@ -319,7 +319,7 @@ impl Evaluator {
     }
 
     /// Unifies the data of a value with a constraint.
-    fn unification(&mut self, constraint: Node, value: Node, data: ExprId) -> Run<Unification> {
+    fn try_constraint(&mut self, constraint: Node, value: Node, data: ExprId) -> Run<Unification> {
         let waiting = self
             .memo
             .waiting_probes
@@ -335,14 +335,14 @@ impl Evaluator {
             probe
         });
         // A deadlock is broken in this probe. A new one would run into it again.
-        self.judge(probe, constraint).inspect_err(|_| {
+        self.judge_probe(probe, constraint).inspect_err(|_| {
             self.memo
                 .waiting_probes
                 .insert((constraint, value), (data, probe));
         })
     }
 
-    fn judge(&mut self, probe: Node, constraint: Node) -> Run<Unification> {
+    fn judge_probe(&mut self, probe: Node, constraint: Node) -> Run<Unification> {
         self.ensure(probe)?;
         if self.has_final_error(probe)? {
             return Ok(Unification::Invalid(self.graph.final_error_in(probe)));

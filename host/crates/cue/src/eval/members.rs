@@ -12,7 +12,7 @@ use crate::rules::undecided;
 use crate::{Kinds, Map, Node, Value};
 
 #[derive(Default)]
-pub(super) struct Members {
+pub(super) struct WrappedMembers {
     /// The traces of the members that the running call has wrapped.
     pub withheld: TraceId,
     /// The part that each wrapper stands for, by the wrapper's datum.

@@ -9,14 +9,14 @@ use pravo_diag::{Diagnostic, Span, codes};
 
 use super::evaluator::Evaluator;
 use super::member_tests::MemberTests;
-use super::variants::Position;
+use super::variants::ChoicePosition;
 use crate::graph::{
     BottomId, Conjunct, Datum, ErrorCode, Flags, FrameId, Hosted, InfoId, Operand, Phase, Reason,
     Run, TraceId, paths, spans, versions,
 };
 use crate::intern::Label;
 use crate::program::{Expr, ExprId, FieldDeclaration, NOWHERE, Presence};
-use crate::rules::requirements::{self, Original};
+use crate::rules::requirements::{self, OriginalWithMissingInput};
 use crate::rules::unfinished::Unfinished;
 use crate::rules::variants::contains;
 use crate::{Kinds, Map, Node, Set};
@@ -49,7 +49,7 @@ pub(crate) struct MissingInputs {
     /// The errors of invalid variants, by position.
     pub(super) mistakes: Map<Option<Span>, (Diagnostic, TraceId)>,
     /// The same for unfinished variants, whose error depends on where their choice is.
-    pub(super) unfinished: Map<(Option<Span>, Position), (Diagnostic, TraceId)>,
+    pub(super) unfinished: Map<(Option<Span>, ChoicePosition), (Diagnostic, TraceId)>,
     /// The choices without a survivor of which a variant was unfinished.
     pub(super) exhausted: Map<Node, Unfinished>,
     /// The forks whose own choice is undecided because of an invalid or unfinished variant.
@@ -211,7 +211,11 @@ impl Evaluator {
                 }
                 let path = self.graph.labels_below(copy, field);
                 if let Some(input) = self.missing_at(whole, &path)?
-                    && !(Original { whole, input, copy }).is_completed(&self.graph, field, value)
+                    && !(OriginalWithMissingInput { whole, input, copy }).is_completed(
+                        &self.graph,
+                        field,
+                        value,
+                    )
                 {
                     return Ok(Some(input));
                 }

@@ -26,7 +26,7 @@ impl Evaluator {
             Operand::Node(node) if self.graph.is_undecided(node) => {
                 Ok(self.not_concrete(node, expr, at))
             }
-            val => Ok(val),
+            evaluated => Ok(evaluated),
         }
     }
 
@@ -37,11 +37,11 @@ impl Evaluator {
             return Ok(Operand::Scalar(scalar));
         }
         self.budget.enter_expression(&self.graph, at, expr)?;
-        let val = stacker::maybe_grow(64 * 1024, 4 * 1024 * 1024, || {
+        let evaluated = stacker::maybe_grow(64 * 1024, 4 * 1024 * 1024, || {
             self.eval_inner(expr, env, at)
         });
         self.budget.leave_expression();
-        val
+        evaluated
     }
 
     fn eval_inner(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Operand> {
@@ -179,7 +179,7 @@ impl Evaluator {
                 Ok(Operand::Unknown(_)) => unknown = true,
                 Ok(Operand::Bottom(other)) => bottom = errors::worse(&self.graph, bottom, other),
                 Ok(Operand::Node(node)) => {
-                    let val = if !self.graph.kinds(node).intersects(printable) {
+                    let evaluated = if !self.graph.kinds(node).intersects(printable) {
                         let reason = Reason::Text(format!(
                             "invalid interpolation: cannot use a value of type {} here",
                             self.graph.node(node).kinds
@@ -188,7 +188,7 @@ impl Evaluator {
                     } else {
                         self.not_concrete(node, piece, at)
                     };
-                    if let Operand::Bottom(other) = val {
+                    if let Operand::Bottom(other) = evaluated {
                         bottom = errors::worse(&self.graph, bottom, other);
                     }
                 }

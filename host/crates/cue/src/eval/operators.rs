@@ -8,7 +8,7 @@ use crate::graph::{
 };
 use crate::intern::Label;
 use crate::program::{Expr, ExprId, Operator};
-use crate::rules::{Operation, bounds, errors, undecided, unknowns};
+use crate::rules::{ScalarOperation, bounds, errors, undecided, unknowns};
 use crate::schedule::pending;
 use crate::{Kinds, Node, Number};
 
@@ -130,7 +130,7 @@ impl Evaluator {
         }
         match (a, b) {
             (Operand::Scalar(a), Operand::Scalar(b)) => {
-                let operation = Operation {
+                let operation = ScalarOperation {
                     graph: &mut self.graph,
                     budget: &mut self.budget,
                     at,
@@ -217,9 +217,9 @@ impl Evaluator {
         (b, right): (Operand, ExprId),
         at: Node,
     ) -> Run<Operand> {
-        let composite =
-            |val: Operand| matches!(val, Operand::Node(node) if self.graph.is_composite(node));
-        let concrete = |val: Operand| matches!(val, Operand::Scalar(_)) || composite(val);
+        let composite = |evaluated: Operand| matches!(evaluated, Operand::Node(node) if self.graph.is_composite(node));
+        let concrete =
+            |evaluated: Operand| matches!(evaluated, Operand::Scalar(_)) || composite(evaluated);
         if matches!(operator, Operator::Equal | Operator::NotEqual) && concrete(a) && concrete(b) {
             let equal = match (a, b) {
                 (Operand::Node(_), Operand::Node(_))
@@ -245,8 +245,10 @@ impl Evaluator {
             )));
         }
         // An operand that is not concrete makes the result incomplete, whatever its kinds are.
-        for (val, operand) in [(a, left), (b, right)] {
-            let Operand::Node(node) = val else { continue };
+        for (evaluated, operand) in [(a, left), (b, right)] {
+            let Operand::Node(node) = evaluated else {
+                continue;
+            };
             if !self.graph.is_composite(node) {
                 return Ok(self.not_concrete(node, operand, at));
             }
@@ -266,7 +268,7 @@ impl Evaluator {
         env: FrameId,
         at: Node,
     ) -> Run<Operand> {
-        let val = match self.program.code.expr(operand) {
+        let evaluated = match self.program.code.expr(operand) {
             Expr::Bottom => return Ok(Operand::Scalar(Scalar::Bool(operator == Operator::Equal))),
             _ if self.program.code.is_reference(operand) => {
                 match self.testing(|eval| eval.resolve(operand, env, at))? {
@@ -283,21 +285,21 @@ impl Evaluator {
                 Operand::Scalar(_) if matches!(other, Expr::Unify(_)) => {
                     Operand::Node(self.inline_node(operand, env, at))
                 }
-                val @ Operand::Unknown(_) => self
+                evaluated @ Operand::Unknown(_) => self
                     .tested_text(operand, env, at)
-                    .map_or(val, Operand::Node),
-                val => val,
+                    .map_or(evaluated, Operand::Node),
+                evaluated => evaluated,
             },
         };
-        let is_error = match val {
+        let is_error = match evaluated {
             Operand::Node(node) => self.is_error(node)?,
             other => other,
         };
-        if self.tests_missing_input(val, operand)? {
+        if self.tests_missing_input(evaluated, operand)? {
             return Ok(Operand::Unknown(Kinds::BOOL));
         }
         if matches!(is_error, Operand::Bottom(_))
-            && let Some(refusal) = self.refuse_false_absence(val, operand, env, at)?
+            && let Some(refusal) = self.refuse_false_absence(evaluated, operand, env, at)?
         {
             return Ok(refusal);
         }

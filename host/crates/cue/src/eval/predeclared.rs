@@ -111,9 +111,9 @@ impl Evaluator {
         let a = self.argument(Kinds::INT, self.program.code.operand(operands, 1), env, at)?;
         let b = self.argument(Kinds::INT, self.program.code.operand(operands, 2), env, at)?;
         let mut numbers = SmallVec::<[_; 2]>::new();
-        for (val, index) in [(a, 1), (b, 2)] {
+        for (evaluated, index) in [(a, 1), (b, 2)] {
             let operand = self.program.code.operand(operands, index);
-            match val {
+            match evaluated {
                 Operand::Bottom(bottom) => return Ok(Operand::Bottom(bottom)),
                 Operand::Unknown(_) => {}
                 Operand::Scalar(scalar) if self.graph.scalars.kind(scalar) == Kinds::INT => {
@@ -166,8 +166,9 @@ impl Evaluator {
             Core::MatchIf => 3,
             _ => 1,
         };
-        let full = matches!(core, Core::MatchN | Core::MatchIf) && operands.count == count + 2;
-        if !full
+        let has_value_argument =
+            matches!(core, Core::MatchN | Core::MatchIf) && operands.count == count + 2;
+        if !has_value_argument
             && let Some(bottom) =
                 self.argument_count(conjunct.expr, operands, &"the function", count, count, node)
         {
@@ -206,7 +207,7 @@ impl Evaluator {
             },
             Core::Error => self.unify_error(node, conjunct, argument),
             Core::And | Core::Or => self.unify_and_or(node, conjunct, core, argument),
-            _ => self.unify_match(node, conjunct, core, operands, full),
+            _ => self.unify_match(node, conjunct, core, operands, has_value_argument),
         }
     }
 

@@ -6,7 +6,7 @@
 use pravo_diag::Diagnostic;
 
 use super::evaluator::Evaluator;
-use super::replay::{Replay, Replayed};
+use super::replay::{Replay, ReplayOutcome};
 use crate::check::{Origin, Read, Rule, Seen, Summary, chosen, is_set_by};
 use crate::graph::{Flags, FrameId, Run, Stop, TaskCode, Wait, spans};
 use crate::program::{ComprehensionId, Expr};
@@ -19,7 +19,7 @@ pub(crate) struct Recheck {
     pub refuses_unknowns: bool,
     /// The copies of frames in which replays run.
     pub(super) frames: Map<FrameId, FrameId>,
-    replays: Map<Rule, Replayed>,
+    replays: Map<Rule, ReplayOutcome>,
     /// The replays that had to wait during the running check.
     blocked: Map<Rule, Wait>,
     /// The positions of the reads that wait for such a replay.
@@ -28,14 +28,14 @@ pub(crate) struct Recheck {
 
 /// A read, and the node that is no longer what it saw.
 #[derive(Clone, Copy)]
-struct Outdated {
+struct OutdatedRead {
     read: Read,
     changed: Node,
 }
 
 /// From the best to the worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Verdict {
+enum ReadVerdict {
     Harmless,
     /// On the final values, this comprehension has other iterations.
     OtherIterations(ComprehensionId),
@@ -58,7 +58,7 @@ impl Evaluator {
             positions.sort_unstable();
             if awaited.len() == before {
                 let first = positions.into_iter().find_map(|at| self.outdated(at));
-                return first.map_or(Ok(()), |one| Err(self.order_error(one, Verdict::Wrong)));
+                return first.map_or(Ok(()), |one| Err(self.order_error(one, ReadVerdict::Wrong)));
             }
             self.run().map_err(|_| self.limit_diagnostic())?;
             self.check_reads(positions)?;
@@ -93,7 +93,7 @@ impl Evaluator {
             let verdict = self.judge_read(outdated);
             self.tracer.end_reads(outer);
             match verdict {
-                Ok(Verdict::Harmless) => {}
+                Ok(ReadVerdict::Harmless) => {}
                 Ok(verdict) => return Err(self.order_error(outdated, verdict)),
                 Err(Stop::Wait(wait)) => {
                     self.recheck.waiting.entry(wait).or_default().push(position)
@@ -105,7 +105,7 @@ impl Evaluator {
     }
 
     #[inline]
-    fn outdated(&self, position: usize) -> Option<Outdated> {
+    fn outdated(&self, position: usize) -> Option<OutdatedRead> {
         let read = self.log.read(position);
         let changed = match read.difference(&self.graph) {
             // Incomplete code has its own error, and a definition is checked where it is used.
@@ -114,18 +114,18 @@ impl Evaluator {
                 .filter(|node| !self.depends_on_failure(*node) && !self.graph.is_definition(*node)),
             changed => changed,
         }?;
-        Some(Outdated { read, changed })
+        Some(OutdatedRead { read, changed })
     }
 
-    fn judge_read(&mut self, outdated: Outdated) -> Run<Verdict> {
+    fn judge_read(&mut self, outdated: OutdatedRead) -> Run<ReadVerdict> {
         let Read { node, seen, origin } = outdated.read;
         match (seen, origin.code) {
-            (Seen::Body(_) | Seen::Valid, _) => Ok(Verdict::Wrong),
+            (Seen::Body(_) | Seen::Valid, _) => Ok(ReadVerdict::Wrong),
             // A list that goes through its own elements, or a branch that selects from its own struct.
             (Seen::Value(_) | Seen::Absent(_), Some(TaskCode::Expr(_)))
                 if origin.reader == node =>
             {
-                Ok(Verdict::Harmless)
+                Ok(ReadVerdict::Harmless)
             }
             _ => self.judge_user(outdated, origin, &mut Map::default()),
         }
@@ -135,10 +135,10 @@ impl Evaluator {
     /// enough that the users of that are unaffected. `lets` has those that were followed so far.
     fn judge_user(
         &mut self,
-        outdated: Outdated,
+        outdated: OutdatedRead,
         user: Origin,
-        lets: &mut Map<Node, Verdict>,
-    ) -> Run<Verdict> {
+        lets: &mut Map<Node, ReadVerdict>,
+    ) -> Run<ReadVerdict> {
         let is_direct = lets.is_empty();
         let around = self.graph.ancestors(user.reader);
         let around: Vec<_> = around
@@ -146,7 +146,7 @@ impl Evaluator {
             .collect();
         let mut best = self.judge_clause(outdated, user, is_direct)?;
         for binding in around {
-            if best == Verdict::Harmless {
+            if best == ReadVerdict::Harmless {
                 break;
             }
             best = best.min(match self.log.clause_of(binding) {
@@ -159,20 +159,20 @@ impl Evaluator {
 
     fn judge_let(
         &mut self,
-        outdated: Outdated,
+        outdated: OutdatedRead,
         binding: Node,
         reader: Node,
-        lets: &mut Map<Node, Verdict>,
-    ) -> Run<Verdict> {
+        lets: &mut Map<Node, ReadVerdict>,
+    ) -> Run<ReadVerdict> {
         let users = self.log.users_of(binding).to_vec();
         if users.is_empty() {
-            return Ok(Verdict::Wrong);
+            return Ok(ReadVerdict::Wrong);
         }
         if let Some(known) = lets.get(&binding) {
             return Ok(*known);
         }
-        lets.insert(binding, Verdict::Wrong);
-        let mut worst = Verdict::Harmless;
+        lets.insert(binding, ReadVerdict::Wrong);
+        let mut worst = ReadVerdict::Harmless;
         for user in users {
             // A plain reference evaluates the `let` again, except for its operands.
             let is_copy = matches!(user.code, Some(TaskCode::Expr(expr))
@@ -189,12 +189,12 @@ impl Evaluator {
     /// A `let` around a comprehension serves all its iterations, so its reads are not `direct`.
     fn judge_clause(
         &mut self,
-        outdated: Outdated,
+        outdated: OutdatedRead,
         clause: Origin,
         is_direct: bool,
-    ) -> Run<Verdict> {
+    ) -> Run<ReadVerdict> {
         let (Some(TaskCode::Comprehension(id)), node) = (clause.code, clause.reader) else {
-            return Ok(Verdict::Wrong);
+            return Ok(ReadVerdict::Wrong);
         };
         let rule = self
             .log
@@ -203,13 +203,13 @@ impl Evaluator {
         // A struct with an error has no result to compare with.
         let rule = match rule {
             Some(rule) if self.graph.error_code(node).is_none() => rule,
-            _ if self.is_changed_by(outdated, id, None) => return Ok(Verdict::Harmless),
-            _ => return Ok(Verdict::Wrong),
+            _ if self.is_changed_by(outdated, id, None) => return Ok(ReadVerdict::Harmless),
+            _ => return Ok(ReadVerdict::Wrong),
         };
         self.replay_once(rule)?;
         let frame = if is_direct { clause.frame } else { rule.env };
         let is_harmless = match self.recheck.replays.get(&rule) {
-            Some(Replayed::Complete(changes)) => {
+            Some(ReplayOutcome::Complete(changes)) => {
                 let has_grown = matches!(outdated.read.seen, Seen::Value(Summary::Members(_)))
                     && changes.sources.contains(&(frame, outdated.changed));
                 if changes.gone.contains(&frame) && !has_grown {
@@ -222,9 +222,9 @@ impl Evaluator {
             _ => false,
         };
         Ok(if is_harmless {
-            Verdict::Harmless
+            ReadVerdict::Harmless
         } else {
-            Verdict::OtherIterations(id)
+            ReadVerdict::OtherIterations(id)
         })
     }
 
@@ -245,11 +245,11 @@ impl Evaluator {
     /// Like [`is_set_by`], but a skipped body that has made the node unknown counts too.
     fn is_changed_by(
         &self,
-        outdated: Outdated,
+        outdated: OutdatedRead,
         id: ComprehensionId,
         within: Option<FrameId>,
     ) -> bool {
-        let Outdated { read, changed } = outdated;
+        let OutdatedRead { read, changed } = outdated;
         let whole = spans::of_task(&self.graph, TaskCode::Comprehension(id));
         let mut effects = self.effects.of(changed).iter();
         is_set_by(&self.graph, changed, read.seen, id, within)
@@ -262,8 +262,8 @@ impl Evaluator {
         self.graph.has(node, Flags::UNKNOWN) && self.graph.node(node).scalar.is_none()
     }
 
-    fn order_error(&self, outdated: Outdated, verdict: Verdict) -> Diagnostic {
-        let Outdated { read, changed } = outdated;
+    fn order_error(&self, outdated: OutdatedRead, verdict: ReadVerdict) -> Diagnostic {
+        let OutdatedRead { read, changed } = outdated;
         let effect = self.effects.of(changed).first();
         let is_unknown = self.is_unknown_now(changed);
         let skipped = match effect {
@@ -271,7 +271,7 @@ impl Evaluator {
             _ => None,
         };
         let mut error = read.error(&self.graph, changed, skipped);
-        if matches!(verdict, Verdict::OtherIterations(id) if self.is_changed_by(outdated, id, None))
+        if matches!(verdict, ReadVerdict::OtherIterations(id) if self.is_changed_by(outdated, id, None))
         {
             let help = if matches!(read.seen, Seen::Value(Summary::Members(_))) {
                 "loop over one struct, and add the new members to another"

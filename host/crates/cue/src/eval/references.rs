@@ -11,7 +11,7 @@ use crate::graph::{
 };
 use crate::hosting::attributes;
 use crate::program::{Expr, ExprId};
-use crate::rules::{Detected, cycles, embedding, references};
+use crate::rules::{CycleVerdict, cycles, embedding, references};
 use crate::schedule::sealing;
 use crate::{Kinds, Node};
 
@@ -59,8 +59,8 @@ impl Evaluator {
         let info = self.graph.info(conjunct.info);
         let mut info =
             match cycles::detect(&mut self.graph, &self.tracer, node, target, conjunct, info) {
-                Detected::Unify(info) => info,
-                Detected::Same | Detected::Postponed => return Ok(()),
+                CycleVerdict::Unify(info) => info,
+                CycleVerdict::Same | CycleVerdict::Postponed => return Ok(()),
             };
         info.occurrence =
             embedding::of_reference(&mut self.graph, node, target, conjunct, info.occurrence);

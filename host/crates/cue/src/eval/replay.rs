@@ -13,15 +13,15 @@ use crate::program::{
 };
 use crate::{Kinds, Map, Node, Set};
 
-pub(super) enum Replayed {
+pub(super) enum ReplayOutcome {
     /// The result has all that the comprehension gives on the final values.
-    Complete(Box<Changes>),
+    Complete(Box<IterationChanges>),
     Incomplete,
 }
 
 /// What has become of the original iterations. Each is represented by the frames of all its clauses.
 #[derive(Default)]
-pub(super) struct Changes {
+pub(super) struct IterationChanges {
     /// Those that have declared something, and would not run again.
     pub gone: Set<FrameId>,
     /// The structs and lists that these have looped over, each with the frame of its clause.
@@ -34,7 +34,7 @@ pub(super) struct Changes {
 
 /// An iteration on the final values.
 #[derive(Clone, Copy)]
-struct Candidate {
+struct CandidateIteration {
     frame: FrameId,
     /// Whether none of its conditions is unknown.
     is_certain: bool,
@@ -52,7 +52,7 @@ pub(super) struct Replay<'e> {
 }
 
 impl<'e> Replay<'e> {
-    pub fn run(eval: &'e mut Evaluator, rule: Rule) -> Run<Replayed> {
+    pub fn run(eval: &'e mut Evaluator, rule: Rule) -> Run<ReplayOutcome> {
         let mut replay = Self {
             eval,
             waits: OneOfMany::default(),
@@ -60,24 +60,24 @@ impl<'e> Replay<'e> {
             following: Set::default(),
         };
         match (replay.compare(rule)?, replay.waits.chosen()) {
-            (Replayed::Complete(_), Some(wait)) => Err(Stop::Wait(wait)),
+            (ReplayOutcome::Complete(_), Some(wait)) => Err(Stop::Wait(wait)),
             (replayed, _) => Ok(replayed),
         }
     }
 
-    fn compare(&mut self, rule: Rule) -> Run<Replayed> {
+    fn compare(&mut self, rule: Rule) -> Run<ReplayOutcome> {
         let program = Arc::clone(&self.eval.program);
         let Some(code) = program.code.comprehension(rule.id) else {
-            return Ok(Replayed::Incomplete);
+            return Ok(ReplayOutcome::Incomplete);
         };
         let old = self.eval.log.iterations.of(rule);
         let env = self.copy_of(rule.env);
         let mut by_keys: Map<Vec<Label>, Vec<Iteration>> = Map::default();
         for iteration in &old {
-            let keys = keys(&self.eval.graph, iteration.0, rule.env);
+            let keys = iteration_keys(&self.eval.graph, iteration.0, rule.env);
             by_keys.entry(keys).or_default().push(*iteration);
         }
-        let mut changes = Box::<Changes>::default();
+        let mut changes = Box::<IterationChanges>::default();
         let mut kept = Set::default();
         let candidates = self.candidates(rule.node, rule.id, env)?;
         for new in &candidates {
@@ -89,7 +89,7 @@ impl<'e> Replay<'e> {
                 .chain([env])
                 .collect();
             for start in starts {
-                let similar = by_keys.get(&keys(&self.eval.graph, start, env));
+                let similar = by_keys.get(&iteration_keys(&self.eval.graph, start, env));
                 for &(frame, _) in similar.into_iter().flatten() {
                     if runs_again {
                         kept.insert(frame);
@@ -103,7 +103,7 @@ impl<'e> Replay<'e> {
                 }
             }
             if !has_run && !self.has_iteration(rule.node, code.value, *new)? {
-                return Ok(Replayed::Incomplete);
+                return Ok(ReplayOutcome::Incomplete);
             }
         }
         changes.has_lost_fallback =
@@ -113,7 +113,7 @@ impl<'e> Replay<'e> {
             if kept.contains(&frame)
                 || passed == code.clauses.len()
                     && code.fallback.is_none()
-                    && self.has(rule.node, code.value, frame)?
+                    && self.already_has(rule.node, code.value, frame)?
             {
                 continue;
             }
@@ -127,7 +127,7 @@ impl<'e> Replay<'e> {
                     .insert((variable.up, graph.node(variable.node).parent));
             }
         }
-        Ok(Replayed::Complete(changes))
+        Ok(ReplayOutcome::Complete(changes))
     }
 
     /// Operands and `let`s are cached by frame, so in a copy they are evaluated again.
@@ -153,9 +153,14 @@ impl<'e> Replay<'e> {
     }
 
     /// The iterations that may run. An unknown condition counts as true.
-    fn candidates(&mut self, node: Node, id: ComprehensionId, env: FrameId) -> Run<Vec<Candidate>> {
+    fn candidates(
+        &mut self,
+        node: Node,
+        id: ComprehensionId,
+        env: FrameId,
+    ) -> Run<Vec<CandidateIteration>> {
         let program = Arc::clone(&self.eval.program);
-        let first = Candidate {
+        let first = CandidateIteration {
             frame: env,
             is_certain: true,
             stop: None,
@@ -174,16 +179,19 @@ impl<'e> Replay<'e> {
                 match (self.unless_waiting(result, one.frame)?.flatten(), *clause) {
                     (None, _) => {}
                     (Some(Operand::Unknown(_)), LoweredClause::If(_)) => {
-                        open.push(Candidate {
+                        open.push(CandidateIteration {
                             is_certain: false,
                             ..one
                         });
                     }
                     (Some(Operand::Unknown(_)), LoweredClause::For { source })
                         if self.add_known_fields(node, source, one.frame, &mut next)? => {}
-                    (stop, _) => stopped.push(Candidate { stop, ..one }),
+                    (stop, _) => stopped.push(CandidateIteration { stop, ..one }),
                 }
-                open.extend(next.into_iter().map(|frame| Candidate { frame, ..one }));
+                open.extend(
+                    next.into_iter()
+                        .map(|frame| CandidateIteration { frame, ..one }),
+                );
             }
         }
         open.append(&mut stopped);
@@ -260,19 +268,19 @@ impl<'e> Replay<'e> {
         }
     }
 
-    fn has_iteration(&mut self, node: Node, body: ExprId, one: Candidate) -> Run<bool> {
+    fn has_iteration(&mut self, node: Node, body: ExprId, one: CandidateIteration) -> Run<bool> {
         if !one.is_certain && !self.eval.recheck.refuses_unknowns {
             return Ok(true);
         }
         if let Some(stop) = one.stop {
             return Ok(self.tolerates(node, stop));
         }
-        let result = self.has(node, body, one.frame);
+        let result = self.already_has(node, body, one.frame);
         Ok(self.unless_waiting(result, one.frame)?.unwrap_or(true))
     }
 
     /// Whether unifying a node with an expression would leave its value as it is.
-    fn has(&mut self, node: Node, expr: ExprId, env: FrameId) -> Run<bool> {
+    fn already_has(&mut self, node: Node, expr: ExprId, env: FrameId) -> Run<bool> {
         self.eval.step(node, expr)?;
         self.eval.try_settle(node)?;
         let node = chosen(&self.eval.graph, node);
@@ -283,8 +291,8 @@ impl<'e> Replay<'e> {
             }
             Expr::Struct(literal) => self.has_literal(node, StructId(literal), env),
             _ if self.expects_nothing => Ok(false),
-            Expr::Unify(operands) => all(program.code.operand_ids(operands), |one| {
-                self.has(node, one, env)
+            Expr::Unify(operands) => try_all(program.code.operand_ids(operands), |one| {
+                self.already_has(node, one, env)
             }),
             _ => match self.eval.resolve(expr, env, node)? {
                 Target::Node(target, _)
@@ -306,7 +314,7 @@ impl<'e> Replay<'e> {
             return Ok(true);
         }
         let conjuncts = self.eval.graph.node(target).conjuncts.clone();
-        let result = all(conjuncts, |one| self.has(node, one.expr, one.env));
+        let result = try_all(conjuncts, |one| self.already_has(node, one.expr, one.env));
         self.following.remove(&(node, target));
         result
     }
@@ -328,7 +336,7 @@ impl<'e> Replay<'e> {
             ));
         }
         let env = self.eval.graph.alias_frame(env, node, Label::NONE);
-        all(declarations, |declared| match *declared {
+        try_all(declarations, |declared| match *declared {
             Declared::Field(ref field) => {
                 self.has_field(node, field.label, field.presence, field.slot, env)
             }
@@ -347,14 +355,14 @@ impl<'e> Replay<'e> {
                 let pattern = self.eval.inline_node(pattern, env, node);
                 self.eval.ensure(pattern)?;
                 let node = self.settled(node)?;
-                all(self.eval.graph.data_arcs(node), |arc| {
+                try_all(self.eval.graph.data_arcs(node), |arc| {
                     let label = self.eval.graph.node(arc).label;
                     Ok(!label.is_regular()
                         || !self.eval.admits(pattern, Scalar::Text(label.text()))
                         || self.has_field(node, label, Presence::Optional, slot, env)?)
                 })
             }
-            Declared::Embedding(value) => self.has(node, value, env),
+            Declared::Embedding(value) => self.already_has(node, value, env),
             Declared::Comprehension(id) => {
                 let Some(code) = program.code.comprehension(ComprehensionId(id)) else {
                     return Ok(true);
@@ -362,9 +370,9 @@ impl<'e> Replay<'e> {
                 let candidates = self.candidates(node, ComprehensionId(id), env)?;
                 match code.fallback {
                     Some(fallback) if candidates.is_empty() && self.waits.all.is_empty() => {
-                        self.has(node, fallback, env)
+                        self.already_has(node, fallback, env)
                     }
-                    _ => all(candidates, |one| self.has_iteration(node, code.value, one)),
+                    _ => try_all(candidates, |one| self.has_iteration(node, code.value, one)),
                 }
             }
         })
@@ -391,10 +399,10 @@ impl<'e> Replay<'e> {
         } else {
             env
         };
-        self.has(arc, slot.value, env)
+        self.already_has(arc, slot.value, env)
     }
 
-    /// Like [`Self::has`], for a value that is evaluated on its own.
+    /// Like [`Self::already_has`], for a value that is evaluated on its own.
     fn has_value(&mut self, node: Node, value: Node) -> Run<bool> {
         let mut pairs = vec![(node, value)];
         while let Some((node, value)) = pairs.pop() {
@@ -443,7 +451,7 @@ impl<'e> Replay<'e> {
 }
 
 /// The keys that identify an iteration of a comprehension in `env`.
-fn keys(graph: &Graph, frame: FrameId, env: FrameId) -> Vec<Label> {
+fn iteration_keys(graph: &Graph, frame: FrameId, env: FrameId) -> Vec<Label> {
     frames(graph, frame, env)
         .map(|at| graph.frame(at).label)
         .collect()
@@ -457,7 +465,10 @@ fn has_same_code(graph: &Graph, node: Node, other: Node) -> bool {
         .all(|one| others.iter().any(|other| other.expr == one.expr))
 }
 
-fn all<T>(items: impl IntoIterator<Item = T>, mut holds: impl FnMut(T) -> Run<bool>) -> Run<bool> {
+fn try_all<T>(
+    items: impl IntoIterator<Item = T>,
+    mut holds: impl FnMut(T) -> Run<bool>,
+) -> Run<bool> {
     for item in items {
         if !holds(item)? {
             return Ok(false);

@@ -70,7 +70,7 @@ impl Evaluator {
                 ))),
             },
             Expr::Select { base, label } => {
-                let (node, definition) = match self.base(base, env, at)? {
+                let (node, definition) = match self.resolve_base(base, env, at)? {
                     Target::Node(node, definition) => (node, definition),
                     Target::Unknown(kinds, declared) => {
                         return Ok(unknowns::select_unknown(
@@ -112,7 +112,7 @@ impl Evaluator {
         env: FrameId,
         at: Node,
     ) -> Run<Target> {
-        let base = self.base(base, env, at);
+        let base = self.resolve_base(base, env, at);
         let index = self.eval(index, env, at);
         let base = base?;
         match base {
@@ -217,7 +217,7 @@ impl Evaluator {
 
     /// Resolves the operand of a selector or index. A hosted field resolves to the node with its
     /// answer.
-    fn base(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Target> {
+    fn resolve_base(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Target> {
         match self.resolve(expr, env, at)? {
             Target::Node(node, definition) => {
                 let node = self.answered(node)?.unwrap_or(node);
@@ -370,7 +370,7 @@ impl Evaluator {
             }
             self.schedule.assumptions.absent.insert((node, label));
         }
-        self.absent(node, label, expr, at)
+        self.result_for_absent_field(node, label, expr, at)
     }
 
     /// Selects from the default of a disjunction. Without a default the result is incomplete, even
@@ -385,7 +385,7 @@ impl Evaluator {
                 if label.is_regular() && !kinds.intersects(Kinds::STRUCT | Kinds::LIST) {
                     return Ok(Target::Bottom(self.without_fields(kinds, expr, at)));
                 }
-                self.absent(node, label, expr, at)
+                self.result_for_absent_field(node, label, expr, at)
             }
             _ => {
                 let kinds = self.graph.node(node).kinds;
@@ -400,7 +400,13 @@ impl Evaluator {
     }
 
     /// The result of selecting a missing field: an error, or unknown if an answer may add it.
-    fn absent(&mut self, node: Node, label: Label, expr: ExprId, at: Node) -> Run<Target> {
+    fn result_for_absent_field(
+        &mut self,
+        node: Node,
+        label: Label,
+        expr: ExprId,
+        at: Node,
+    ) -> Run<Target> {
         self.record(node, Seen::Absent(label));
         self.read_clock(node, |clocks, graph, node| {
             clocks.absent(graph, node, label)
@@ -495,13 +501,13 @@ impl Evaluator {
         let is_closed = |eval: &mut Self| {
             !eval.graph.has(node, Flags::INLINE) && eval.is_closed_to(node, label)
         };
-        let final_ = if label.is_index() {
+        let is_final = if label.is_index() {
             scalar || is_list && has_length
         } else {
             label.is_regular() && (is_list || is_closed(self))
         };
         // A branch of an undecided disjunction may still declare the field.
-        let code = if final_ && !self.graph.is_choosing(node) {
+        let code = if is_final && !self.graph.is_choosing(node) {
             ErrorCode::Eval
         } else {
             ErrorCode::Incomplete

@@ -1,6 +1,6 @@
 //! The main loop, and evaluation on demand.
 
-use super::evaluator::{Evaluator, Reading};
+use super::evaluator::{CurrentReader, Evaluator};
 use crate::Node;
 use crate::graph::{Flags, FrameId, NO_NODE, Operand, Phase, Run, Stop, Wait};
 use crate::limits::LimitExceeded;
@@ -63,7 +63,7 @@ impl Evaluator {
             return Ok(());
         }
         // A scalar can be read before its node settles.
-        let early = |eval: &Self| {
+        let scalar_or_wait = |eval: &Self| {
             if eval.graph.node(node).scalar.is_some() {
                 Ok(())
             } else {
@@ -80,24 +80,24 @@ impl Evaluator {
             return if choosing {
                 Err(Stop::Wait(Wait::Settled(node)))
             } else {
-                early(self)
+                scalar_or_wait(self)
             };
         }
         if data.flags.contains(Flags::PARKED)
             && !self.schedule.is_ready(&self.graph, &self.questions, node)
             && !self.schedule.assumptions.is_worth_retrying(node)
         {
-            return early(self);
+            return scalar_or_wait(self);
         }
         if !self.schedule.descend() {
             self.schedule.enqueue(&mut self.graph, node);
-            return early(self);
+            return scalar_or_wait(self);
         }
         self.graph.set(node, Flags::ON_STACK);
         let outer = self.tracer.begin_reads();
         let reading = std::mem::replace(
             &mut self.reading,
-            Reading {
+            CurrentReader {
                 node,
                 is_test: false,
             },
@@ -132,7 +132,7 @@ impl Evaluator {
                 if pending.is_some() && pending != self.pending_work(node) {
                     self.schedule.progressed.insert(node);
                 }
-                early(self)
+                scalar_or_wait(self)
             }
         }
     }

@@ -1,7 +1,7 @@
 //! Validators: `strings.MinRunes(3)`, and when a node's validators are checked.
 
 use super::arguments::ElementUse;
-use super::caller::Caller;
+use super::caller::FunctionHost;
 use super::evaluator::Evaluator;
 use crate::builtin::{Failure, Function};
 use crate::graph::{
@@ -29,7 +29,7 @@ impl Evaluator {
                 self.graph.set(node, Flags::UNKNOWN);
                 Ok(())
             }
-            Err(val) => self.unify_operand(node, val, conjunct),
+            Err(evaluated) => self.unify_operand(node, evaluated, conjunct),
         }
     }
 
@@ -130,7 +130,7 @@ impl Evaluator {
         };
         let mut arguments = vec![value];
         arguments.extend_from_slice(rest);
-        match (Caller {
+        match (FunctionHost {
             eval: self,
             arguments: vec![Some(at)],
             validates: true,

@@ -14,8 +14,8 @@ use crate::graph::{
 use crate::intern::Label;
 use crate::limits::Limits;
 use crate::program::{Expr, ExprId, NOWHERE, PackageId, Presence};
-use crate::rules::unfinished::{Loser, Obstacle, Unfinished};
-use crate::rules::variants::Variant;
+use crate::rules::unfinished::{FailedFork, Obstacle, Unfinished};
+use crate::rules::variants::TriedBranch;
 use crate::rules::{branches, errors};
 use crate::{Kinds, Node};
 
@@ -24,7 +24,7 @@ const SEARCH_STEPS: u64 = 200_000;
 
 /// Where a choice is. An error is reported once for each of these, with the path of the first.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) enum Position {
+pub(super) enum ChoicePosition {
     Template,
     /// In a hidden field, an operand or another variant.
     Hidden,
@@ -67,8 +67,9 @@ impl Evaluator {
         if survivors.is_empty() && !self.graph.has(node, Flags::FORKED) {
             return Ok(false);
         }
-        let has_mode =
-            |graph: &Graph, fork, mode| choice(graph, fork).is_some_and(|own| own.mode == mode);
+        let has_mode = |graph: &Graph, fork, mode| {
+            last_choice(graph, fork).is_some_and(|own| own.mode == mode)
+        };
         let default = survivors
             .iter()
             .find(|fork| has_mode(&self.graph, **fork, DefaultMode::Is));
@@ -100,7 +101,7 @@ impl Evaluator {
         {
             trace = Some(self.record_unfinished(node, branch, unfinished));
         }
-        if !survivors.is_empty() && choice(&self.graph, node).is_some() {
+        if !survivors.is_empty() && last_choice(&self.graph, node).is_some() {
             self.missing
                 .withheld
                 .extend(trace.map(|trace| (node, trace)));
@@ -139,7 +140,9 @@ impl Evaluator {
             .live
             .iter()
             .partition(|fork| error_of(graph, **fork) == BottomId::NONE);
-        failed.retain(|fork| choice(graph, *fork).is_some_and(|own| own.mode == DefaultMode::Is));
+        failed.retain(|fork| {
+            last_choice(graph, *fork).is_some_and(|own| own.mode == DefaultMode::Is)
+        });
         if !survivors.is_empty()
             && let Some((branch, unfinished)) = self.first_unfinished(node, &failed, &survivors)?
         {
@@ -193,7 +196,7 @@ impl Evaluator {
     /// Records the mistake in a failed fork. Returns its trace, unless the fields that the node has
     /// without the branch rule that out as well.
     fn mistake_of(&mut self, node: Node, fork: Node, survivors: &[Node]) -> Run<Option<TraceId>> {
-        let Some(ChosenBranch { branch, .. }) = choice(&self.graph, fork) else {
+        let Some(ChosenBranch { branch, .. }) = last_choice(&self.graph, fork) else {
             return Ok(None);
         };
         let Some(mistake) = self.variant(branch, fork, survivors).mistake() else {
@@ -238,15 +241,15 @@ impl Evaluator {
         survivors: &[Node],
     ) -> Run<Option<(ExprId, Unfinished)>> {
         for &fork in failed {
-            let Some(chosen) = choice(&self.graph, fork) else {
+            let Some(chosen) = last_choice(&self.graph, fork) else {
                 continue;
             };
             let is_conflict = |eval: &Self, own| {
-                eval.loser(node, fork, chosen, survivors)
+                eval.failed_fork(node, fork, chosen, survivors)
                     .classify(own)
                     .is_none()
             };
-            if let Some(unfinished) = self.loser(node, fork, chosen, survivors).unfinished()
+            if let Some(unfinished) = self.failed_fork(node, fork, chosen, survivors).unfinished()
                 && !self.is_ruled_out(node, fork, is_conflict)?
             {
                 return Ok(Some((chosen.branch, unfinished)));
@@ -255,14 +258,14 @@ impl Evaluator {
         Ok(None)
     }
 
-    fn loser<'g>(
+    fn failed_fork<'g>(
         &'g self,
         choice: Node,
         fork: Node,
         chosen: ChosenBranch,
         survivors: &'g [Node],
-    ) -> Loser<'g> {
-        Loser {
+    ) -> FailedFork<'g> {
+        FailedFork {
             graph: &self.graph,
             choice,
             fork,
@@ -276,11 +279,11 @@ impl Evaluator {
 
     fn record_unfinished(&mut self, node: Node, branch: ExprId, unfinished: Unfinished) -> TraceId {
         let position = if self.graph.has(node, Flags::TEMPLATE) {
-            Position::Template
+            ChoicePosition::Template
         } else if self.may_stay_incomplete(node) || self.graph.has(node, Flags::FORKED) {
-            Position::Hidden
+            ChoicePosition::Hidden
         } else {
-            Position::Visible
+            ChoicePosition::Visible
         };
         let at = Some(spans::of_expr(&self.graph, branch)).filter(|at| *at != NOWHERE);
         let data = self.graph.bottom_data(unfinished.error);
@@ -313,8 +316,8 @@ impl Evaluator {
         trace
     }
 
-    fn variant<'g>(&'g self, branch: ExprId, fork: Node, survivors: &'g [Node]) -> Variant<'g> {
-        Variant {
+    fn variant<'g>(&'g self, branch: ExprId, fork: Node, survivors: &'g [Node]) -> TriedBranch<'g> {
+        TriedBranch {
             graph: &self.graph,
             branch,
             fork,
@@ -388,7 +391,7 @@ impl Evaluator {
             .chain(&other)
             .flat_map(|eval| eval.missing.mistakes.values());
         let unfinished = self.missing.unfinished.iter();
-        let visible = unfinished.filter(|((_, position), _)| *position == Position::Visible);
+        let visible = unfinished.filter(|((_, position), _)| *position == ChoicePosition::Visible);
         all.chain(visible.map(|(_, entry)| entry))
             .map(|(error, _)| error.clone())
             .collect()
@@ -445,7 +448,7 @@ impl Evaluator {
     }
 }
 
-fn choice(graph: &Graph, fork: Node) -> Option<ChosenBranch> {
+fn last_choice(graph: &Graph, fork: Node) -> Option<ChosenBranch> {
     graph.state(fork)?.choices.last().copied()
 }
 

@@ -11,13 +11,13 @@ use crate::intern::Label;
 use crate::program::StructId;
 
 /// The number of literals that makes a node wide.
-const MANY: usize = 32;
+const WIDE_FROM: usize = 32;
 
 impl Graph {
     /// Whether a literal has been unified with a node in this environment.
     pub(crate) fn has_literal(&self, node: Node, literal: StructId, env: FrameId) -> bool {
         let structs = &self.node(node).structs;
-        if structs.len() < MANY {
+        if structs.len() < WIDE_FROM {
             return structs
                 .iter()
                 .any(|other| other.literal == literal && self.frame(other.frame).up == env);
@@ -34,7 +34,7 @@ impl Graph {
             .nodes
             .get(node.0 as usize)
             .map_or(&[][..], |data| &data.conjuncts);
-        if conjuncts.len() < MANY {
+        if conjuncts.len() < WIDE_FROM {
             return conjuncts.contains(&conjunct);
         }
         let wide = self.wide.entry(node).or_default();
@@ -75,11 +75,11 @@ impl Graph {
             },
         );
         let count = structs.len();
-        if count < MANY {
+        if count < WIDE_FROM {
             return;
         }
         let mut wide = self.wide.remove(&node).unwrap_or_default();
-        let first = if count == MANY { 0 } else { count - 1 };
+        let first = if count == WIDE_FROM { 0 } else { count - 1 };
         for (at, StructInfo { literal, frame, .. }) in
             self.node(node).structs.iter().enumerate().skip(first)
         {
@@ -97,7 +97,7 @@ impl Graph {
 
     /// Whether the literals of a node are indexed.
     pub(crate) fn is_wide(&self, node: Node) -> bool {
-        self.node(node).structs.len() >= MANY
+        self.node(node).structs.len() >= WIDE_FROM
     }
 
     /// The n-th literal of a node. Of a wide node, only literals with optional or required fields

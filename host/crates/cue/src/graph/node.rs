@@ -81,7 +81,7 @@ impl NodeData {
 
 /// An index of the struct literals and conjuncts of a wide node.
 #[derive(Debug, Default)]
-pub(super) struct Wide {
+pub(super) struct WideIndex {
     /// Each literal with its environment.
     pub(super) literals: Set<(StructId, FrameId)>,
     /// The positions of those with optional or required fields.

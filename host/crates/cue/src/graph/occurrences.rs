@@ -1,7 +1,7 @@
 //! The tree of uses of definitions and of embeddings, from which closedness is computed.
 
 use super::ids::{MAP_ENTRY, OccurrenceId, Table};
-use super::tally::Tally;
+use super::tally::VisitCounter;
 use crate::{Map, Node};
 
 /// How an occurrence closes its structs.
@@ -52,7 +52,7 @@ pub(crate) struct Occurrences {
     /// Whether any occurrence reopens or recloses.
     pub has_reopening: bool,
     /// Entries that were visited and are not counted as steps yet.
-    pub(super) visits: Tally,
+    pub(super) visits: VisitCounter,
 }
 
 impl Occurrences {
@@ -74,7 +74,7 @@ impl Occurrences {
             embeddings: Map::default(),
             reclosed: Map::default(),
             has_reopening: false,
-            visits: Tally::default(),
+            visits: VisitCounter::default(),
         }
     }
 

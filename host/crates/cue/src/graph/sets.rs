@@ -27,14 +27,14 @@ struct Trie {
 #[derive(Debug)]
 pub(crate) struct Sets {
     trees: Vec<Trie>,
-    numbers: Map<Trie, SetId>,
+    ids: Map<Trie, SetId>,
 }
 
 impl Default for Sets {
     fn default() -> Self {
         Self {
             trees: vec![Trie::default()],
-            numbers: Map::default(),
+            ids: Map::default(),
         }
     }
 }
@@ -44,8 +44,8 @@ impl Sets {
         self.trees.get(set.0 as usize).copied().unwrap_or_default()
     }
 
-    fn number(&mut self, tree: Trie) -> SetId {
-        *self.numbers.entry(tree).or_insert_with(|| {
+    fn intern(&mut self, tree: Trie) -> SetId {
+        *self.ids.entry(tree).or_insert_with(|| {
             self.trees.push(tree);
             SetId(self.trees.len() as u32 - 1)
         })
@@ -53,7 +53,7 @@ impl Sets {
 
     /// The set of one member.
     pub(crate) fn one(&mut self, member: u32) -> SetId {
-        self.number(Trie {
+        self.intern(Trie {
             member,
             height: 0,
             halves: [EMPTY; 2],
@@ -61,7 +61,7 @@ impl Sets {
         })
     }
 
-    fn fork(&mut self, height: u32, halves: [SetId; 2]) -> SetId {
+    fn join_halves(&mut self, height: u32, halves: [SetId; 2]) -> SetId {
         match halves {
             [half, EMPTY] | [EMPTY, half] => half,
             [left, right] => {
@@ -70,7 +70,7 @@ impl Sets {
                 let member = member
                     .checked_shr(height)
                     .map_or(0, |above| above << height);
-                self.number(Trie {
+                self.intern(Trie {
                     member,
                     height,
                     halves,
@@ -94,7 +94,7 @@ impl Sets {
     }
 
     /// The height of the union of two different, non-empty sets.
-    fn height(&self, one: SetId, other: SetId) -> u32 {
+    fn union_height(&self, one: SetId, other: SetId) -> u32 {
         let one = self.tree(one);
         let other = self.tree(other);
         (u32::BITS - (one.member ^ other.member).leading_zeros())
@@ -110,11 +110,11 @@ impl Sets {
         if one == EMPTY {
             return other;
         }
-        let height = self.height(one, other);
+        let height = self.union_height(one, other);
         let [left, right] = self.halves(one, height);
         let [other_left, other_right] = self.halves(other, height);
         let halves = [self.union(left, other_left), self.union(right, other_right)];
-        self.fork(height, halves)
+        self.join_halves(height, halves)
     }
 
     pub(crate) fn len(&self, set: SetId) -> u32 {
@@ -139,7 +139,7 @@ impl Sets {
         let height = if other == EMPTY {
             self.tree(one).height
         } else {
-            self.height(one, other)
+            self.union_height(one, other)
         };
         if height == 0 {
             found.push(self.tree(one).member);

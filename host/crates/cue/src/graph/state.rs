@@ -113,7 +113,7 @@ impl RareState {
         open: ThinVec::new(),
     };
 
-    fn is_bare(&self) -> bool {
+    fn is_unused(&self) -> bool {
         let Self {
             waits,
             waiters,
@@ -229,7 +229,7 @@ impl NodeState {
 
     /// Frees the rare state if it is empty. Returns whether all state is empty.
     pub fn shed(&mut self) -> bool {
-        self.rare.take_if(|rare| rare.is_bare());
+        self.rare.take_if(|rare| rare.is_unused());
         let Self {
             tasks,
             seen,

@@ -10,10 +10,10 @@ use super::copies::Copies;
 use super::finality::Finality;
 use super::growth;
 use super::ids::{BottomId, DatumId, FrameId, InfoId, MAP_ENTRY, NO_NODE, ReferenceId, Table};
-use super::node::{NodeData, Phase, Wide};
+use super::node::{NodeData, Phase, WideIndex};
 use super::occurrences::Occurrences;
 use super::scalars::{Scalar, Scalars};
-use super::tally::Tally;
+use super::tally::VisitCounter;
 use super::task_index::TaskIndex;
 use super::terms::Term;
 use super::timeline::Timeline;
@@ -41,7 +41,7 @@ pub(crate) struct Graph {
     pub(super) absent: NodeData,
     /// The root of each package that was used.
     pub(super) roots: Vec<Option<Node>>,
-    pub(super) wide: Map<Node, Wide>,
+    pub(super) wide: Map<Node, WideIndex>,
     pub(super) task_indexes: Map<Node, TaskIndex>,
     pub(super) last_incomplete: Option<(Node, BottomId)>,
     frames: Table<FrameId, Frame>,
@@ -53,7 +53,7 @@ pub(crate) struct Graph {
     /// Bytes that are held outside of the tables.
     heap: usize,
     /// List entries that were visited and are not charged as steps yet.
-    visits: Tally,
+    visits: VisitCounter,
 }
 
 impl Graph {
@@ -100,7 +100,7 @@ impl Graph {
             task_indexes: Map::default(),
             last_incomplete: None,
             heap: 0,
-            visits: Tally::default(),
+            visits: VisitCounter::default(),
             program,
         }
     }

@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 /// A counter behind a shared reference. Only the evaluating thread counts, so it needs no atomic
 /// addition; it is not a `Cell` because an export reads the graph from two threads.
 #[derive(Debug, Default)]
-pub(super) struct Tally(AtomicUsize);
+pub(super) struct VisitCounter(AtomicUsize);
 
-impl Tally {
+impl VisitCounter {
     pub fn get(&self) -> usize {
         self.0.load(Ordering::Relaxed)
     }

@@ -13,11 +13,11 @@ use crate::program::{Code, Declared, Expr, ExprId, StructId};
 use crate::{Map, Node};
 
 /// The number of tasks from which a node indexes them.
-const MANY: usize = 32;
+const INDEXED_TASKS: usize = 32;
 
 /// The labels that a task may declare.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-enum Key {
+enum TaskKey {
     Label(Label),
     /// Those that start with a text, as for `"zone-\(name)"`.
     Prefix(Text),
@@ -26,7 +26,7 @@ enum Key {
 
 #[derive(Default)]
 pub(super) struct TaskIndex {
-    tasks: Map<Key, BTreeMap<TaskCode, Tasks>>,
+    tasks: Map<TaskKey, BTreeMap<TaskCode, Tasks>>,
     prefix_lengths: BTreeSet<usize>,
 }
 
@@ -38,7 +38,7 @@ impl Graph {
         tasks.push(task);
         if tasks.is_indexed {
             self.index_task(node, task);
-        } else if tasks.len() >= MANY {
+        } else if tasks.len() >= INDEXED_TASKS {
             tasks.is_indexed = true;
             let all = tasks.to_vec();
             self.task_indexes.remove(&node);
@@ -47,11 +47,11 @@ impl Graph {
     }
 
     fn index_task(&mut self, node: Node, task: Task) {
-        let keys = self.keys(task.code());
+        let keys = self.index_keys(task.code());
         self.count_heap(keys.len() * (MAP_ENTRY + size_of::<Task>()));
         let index = self.task_indexes.entry(node).or_default();
         for key in keys {
-            if let Key::Prefix(text) = key {
+            if let TaskKey::Prefix(text) = key {
                 index
                     .prefix_lengths
                     .insert(self.scalars.texts.get(text).len());
@@ -77,7 +77,7 @@ impl Graph {
             self.task_indexes.remove(&node);
             return;
         }
-        let keys = self.keys(task.code());
+        let keys = self.index_keys(task.code());
         if let Some(index) = self.task_indexes.get_mut(&node) {
             for key in keys {
                 let by_code = index.tasks.entry(key).or_default();
@@ -107,9 +107,9 @@ impl Graph {
                 .filter(move |_| label.is_regular());
             let prefixes = lengths
                 .filter_map(move |length| texts.find(texts.get(label.text()).get(..*length)?));
-            let keys = [Key::Label(label), Key::Any]
+            let keys = [TaskKey::Label(label), TaskKey::Any]
                 .into_iter()
-                .chain(prefixes.map(Key::Prefix));
+                .chain(prefixes.map(TaskKey::Prefix));
             keys.filter_map(|key| index.tasks.get(&key))
                 .flat_map(BTreeMap::values)
         });
@@ -135,7 +135,7 @@ impl Graph {
         } else {
             None
         };
-        match index.and_then(|index| index.tasks.get(self.keys(code).first()?)?.get(&code)) {
+        match index.and_then(|index| index.tasks.get(self.index_keys(code).first()?)?.get(&code)) {
             Some(alike) => Cow::Borrowed(alike),
             None => all
                 .iter()
@@ -147,21 +147,21 @@ impl Graph {
 
     /// The labels that a task may declare. `Label::NONE` stands for any.
     pub(crate) fn labels_of_task(&self, task: TaskCode) -> impl Iterator<Item = Label> {
-        self.keys(task).into_iter().map(|key| match key {
-            Key::Label(label) => label,
-            Key::Prefix(_) | Key::Any => Label::NONE,
+        self.index_keys(task).into_iter().map(|key| match key {
+            TaskKey::Label(label) => label,
+            TaskKey::Prefix(_) | TaskKey::Any => Label::NONE,
         })
     }
 
     /// The keys under which a task is indexed.
-    fn keys(&self, task: TaskCode) -> Vec<Key> {
+    fn index_keys(&self, task: TaskCode) -> Vec<TaskKey> {
         let code = self.code();
         // An exempt field concerns all others.
         let named =
-            |label: Label| (!self.exempt_fields.contains(&label)).then_some(Key::Label(label));
+            |label: Label| (!self.exempt_fields.contains(&label)).then_some(TaskKey::Label(label));
         let key = |declared: &Declared| match declared {
             Declared::Field(field) => named(field.label),
-            Declared::Dynamic { label, .. } => prefix(code, *label).map(Key::Prefix),
+            Declared::Dynamic { label, .. } => label_prefix(code, *label).map(TaskKey::Prefix),
             _ => None,
         };
         let keys = match task {
@@ -180,12 +180,12 @@ impl Graph {
                 }
             }),
         };
-        keys.unwrap_or_else(|| vec![Key::Any])
+        keys.unwrap_or_else(|| vec![TaskKey::Any])
     }
 }
 
 /// The text that an interpolation starts with.
-fn prefix(code: &Code, label: ExprId) -> Option<Text> {
+fn label_prefix(code: &Code, label: ExprId) -> Option<Text> {
     if let Expr::Interpolation { pieces, .. } = code.expr(label)
         && let Expr::Text(text) = code.expr(code.operand_ids(pieces).next()?)
     {

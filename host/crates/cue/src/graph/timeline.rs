@@ -58,7 +58,7 @@ pub(crate) enum Subject {
 }
 
 #[derive(Clone, Copy, Default)]
-struct Step {
+struct StepData {
     cause: StepId,
     /// The nearest event: the step itself, or one of its causes.
     event: EventId,
@@ -130,7 +130,7 @@ pub(crate) struct Timeline {
     pub context: Context,
     outer_contexts: Vec<Context>,
     start: Start,
-    steps: Table<StepId, Step>,
+    steps: Table<StepId, StepData>,
     events: Table<EventId, EventData>,
     subjects: Map<(Node, Subject), StepId>,
     /// The fields that a late step has made.
@@ -150,7 +150,7 @@ impl Timeline {
             context: Context::default(),
             outer_contexts: Vec::new(),
             start: Start::default(),
-            steps: Table::new(Step::default()),
+            steps: Table::new(StepData::default()),
             events: Table::new(EventData {
                 step: StepId::NONE,
                 event: None,
@@ -426,7 +426,7 @@ impl Timeline {
 
     fn push_step(&mut self, cause: StepId) -> StepId {
         let event = self.steps[cause].event;
-        self.steps.push(Step { cause, event })
+        self.steps.push(StepData { cause, event })
     }
 
     pub fn push_event(&mut self, cause: StepId, event: Event) -> StepId {
@@ -485,7 +485,7 @@ impl Timeline {
             }
         };
         let resumed = if may_wait { id } else { before.resumed };
-        let step = self.steps.push(Step { cause, event: id });
+        let step = self.steps.push(StepData { cause, event: id });
         self.events.push(EventData {
             step,
             event: Some(event),
@@ -514,7 +514,7 @@ impl Timeline {
     /// Keeps the place of a task that has to wait among the others of its node.
     pub fn note_waiting(&mut self, node: Node, task: Task) {
         let entry = self.subjects.entry((node, Subject::Task(task)));
-        entry.or_insert_with(|| self.steps.push(Step::default()));
+        entry.or_insert_with(|| self.steps.push(StepData::default()));
     }
 
     pub(super) fn note_literal(&mut self, node: Node, frame: FrameId, info: InfoId) {

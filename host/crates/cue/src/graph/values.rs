@@ -142,8 +142,8 @@ impl Graph {
             .collect()
     }
 
-    pub(crate) fn kinds_of(&self, val: Operand) -> Kinds {
-        match val {
+    pub(crate) fn kinds_of(&self, evaluated: Operand) -> Kinds {
+        match evaluated {
             Operand::Scalar(scalar) => self.scalars.kind(scalar),
             Operand::Unknown(kinds) => kinds,
             Operand::Node(node) => self.node(node).kinds,

@@ -12,7 +12,7 @@ use crate::program::{ExprId, Operator};
 use crate::{Node, Number};
 
 /// One application of an operator. `at` and `expr` locate an exceeded limit.
-pub(crate) struct Operation<'e> {
+pub(crate) struct ScalarOperation<'e> {
     pub graph: &'e mut Graph,
     pub budget: &'e mut Budget,
     pub at: Node,
@@ -20,10 +20,10 @@ pub(crate) struct Operation<'e> {
 }
 
 /// A scalar, or why the operation is invalid.
-type Computed = Run<Result<Scalar, Reason>>;
+type OperationResult = Run<Result<Scalar, Reason>>;
 
-impl Operation<'_> {
-    pub fn apply(mut self, operator: Operator, a: Scalar, b: Scalar) -> Computed {
+impl ScalarOperation<'_> {
+    pub fn apply(mut self, operator: Operator, a: Scalar, b: Scalar) -> OperationResult {
         self.budget.charge_scalar(self.graph, a);
         self.budget.charge_scalar(self.graph, b);
         let truth = match (operator, a, b) {
@@ -62,7 +62,7 @@ impl Operation<'_> {
             .ok_or_else(|| self.mismatch(operator, a, b)))
     }
 
-    fn calculate(&mut self, operator: Operator, a: Scalar, b: Scalar) -> Computed {
+    fn calculate(&mut self, operator: Operator, a: Scalar, b: Scalar) -> OperationResult {
         let scalars = &self.graph.scalars;
         if let (Some(x), Some(y)) = (scalars.number_of(a), scalars.number_of(b)) {
             return self.on_numbers(operator, &x, &y);
@@ -90,7 +90,7 @@ impl Operation<'_> {
         }
     }
 
-    fn on_numbers(&mut self, operator: Operator, x: &Number, y: &Number) -> Computed {
+    fn on_numbers(&mut self, operator: Operator, x: &Number, y: &Number) -> OperationResult {
         let result = match operator {
             Operator::Add => x.add(y),
             Operator::Subtract => x.subtract(y),
@@ -111,7 +111,7 @@ impl Operation<'_> {
     }
 
     /// Repeats a string or bytes.
-    fn repeat(&mut self, unit: Scalar, count: i64) -> Computed {
+    fn repeat(&mut self, unit: Scalar, count: i64) -> OperationResult {
         if count > MAXIMUM_REPEAT {
             return Ok(Err(Reason::Uncomputable(format!(
                 "count {count} exceeds limit of {MAXIMUM_REPEAT}"

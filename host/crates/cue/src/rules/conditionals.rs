@@ -13,12 +13,12 @@ pub(crate) fn circular_field(graph: &Graph, node: Node, task: Task) -> Option<La
     let names = |id, path: &[Label]| {
         declarations::comprehension_names(graph.program(), id, path, SEARCH_DEPTH)
     };
-    let (id, Operator::Equal, path) = test(graph, node, task)? else {
+    let (id, Operator::Equal, path) = existence_test(graph, node, task)? else {
         return None;
     };
     let mut others = graph
         .tasks_near(node, &path)
-        .filter_map(|other| test(graph, node, *other));
+        .filter_map(|other| existence_test(graph, node, *other));
     let is_circular =
         others.any(|(other, _, tested)| other != id && names(other, &path) && names(id, &tested));
     if is_circular {
@@ -29,7 +29,11 @@ pub(crate) fn circular_field(graph: &Graph, node: Node, task: Task) -> Option<La
 }
 
 /// A conditional that starts by comparing a path below its node with bottom.
-fn test(graph: &Graph, node: Node, task: Task) -> Option<(ComprehensionId, Operator, Vec<Label>)> {
+fn existence_test(
+    graph: &Graph,
+    node: Node,
+    task: Task,
+) -> Option<(ComprehensionId, Operator, Vec<Label>)> {
     let code = graph.code();
     if let Task::Comprehension { id, env, .. } = task
         && let LoweredClause::If(condition) = *code.comprehension(id)?.clauses.first()?

@@ -21,13 +21,13 @@ use crate::schedule::Schedule;
 
 /// How often an operand may be evaluated within itself. A function that calls itself is no cycle as
 /// long as it ends.
-const RECURSION: u32 = 128;
+const MAXIMUM_RECURSION: u32 = 128;
 
 /// How many aliases of aliases are followed.
 pub(crate) const ALIASES: u32 = 16;
 
 /// The verdict on a reference.
-pub(crate) enum Detected {
+pub(crate) enum CycleVerdict {
     /// It is unified, with this info.
     Unify(ConjunctInfo),
     /// It adds nothing.
@@ -44,19 +44,19 @@ pub(crate) fn detect(
     target: Node,
     conjunct: Conjunct,
     mut info: ConjunctInfo,
-) -> Detected {
+) -> CycleVerdict {
     if info.cycle == CycleType::Cyclic && has_come_round(graph, node, target, info) {
-        return Detected::Same;
+        return CycleVerdict::Same;
     }
     if has_ancestor(graph, node, target) {
         return cyclic_by_ancestor(graph, node, target, conjunct, info);
     }
-    let fresh = graph.has(node, Flags::ACYCLIC_CONJUNCT);
-    if fresh && info.cycle == CycleType::Maybe {
-        return Detected::Unify(info);
+    let has_acyclic_conjunct = graph.has(node, Flags::ACYCLIC_CONJUNCT);
+    if has_acyclic_conjunct && info.cycle == CycleType::Maybe {
+        return CycleVerdict::Unify(info);
     }
-    let mut steps = 0;
-    let mut again = 0;
+    let mut repeats_in_node = 0;
+    let mut repeats = 0;
     let mut at = info.references;
     while at != ReferenceId::NONE
         && let Some(reference) = graph.reference(at).copied()
@@ -69,18 +69,18 @@ pub(crate) fn detect(
         let same_node = versions::same_node(graph, reference.at, node);
         if is_same_target {
             if same_node {
-                return Detected::Same;
+                return CycleVerdict::Same;
             }
-            if info.cycle == CycleType::Optional && fresh {
+            if info.cycle == CycleType::Optional && has_acyclic_conjunct {
                 if reference.level == graph.node(node).level {
-                    return Detected::Same;
+                    return CycleVerdict::Same;
                 }
                 info.cycle = CycleType::Maybe;
                 info.references = ReferenceId::NONE;
-                return Detected::Unify(info);
+                return CycleVerdict::Unify(info);
             }
             if reference.expr != conjunct.expr
-                && fresh
+                && has_acyclic_conjunct
                 && graph.has(node, Flags::ACYCLIC_VALUE)
                 && !feeds_itself(graph, node, target)
             {
@@ -89,10 +89,10 @@ pub(crate) fn detect(
             return cyclic_by_history(graph, node, target, conjunct, info);
         }
         if graph.has(target, Flags::UNROOTED) {
-            again += 1;
-            if again > RECURSION {
+            repeats += 1;
+            if repeats > MAXIMUM_RECURSION {
                 errors::fail_structural(graph, tracer, node, conjunct.expr);
-                return Detected::Same;
+                return CycleVerdict::Same;
             }
             if same_node {
                 if call_of(graph, reference.target) != call_of(graph, target) {
@@ -100,12 +100,12 @@ pub(crate) fn detect(
                     // cycle.
                     continue;
                 }
-                steps += 1;
-                if steps > RECURSION {
+                repeats_in_node += 1;
+                if repeats_in_node > MAXIMUM_RECURSION {
                     errors::fail_structural(graph, tracer, node, conjunct.expr);
-                    return Detected::Same;
+                    return CycleVerdict::Same;
                 }
-                if steps > 1 {
+                if repeats_in_node > 1 {
                     continue;
                 }
                 let around = graph.frame(conjunct.env).node;
@@ -121,7 +121,7 @@ pub(crate) fn detect(
                     if !graph.has(node, Flags::ACYCLIC_VALUE) {
                         errors::fail_structural(graph, tracer, node, conjunct.expr);
                     }
-                    return Detected::Same;
+                    return CycleVerdict::Same;
                 }
                 return cyclic_by_history(graph, node, target, conjunct, info);
             }
@@ -143,7 +143,7 @@ pub(crate) fn detect(
         level,
         next: info.references,
     });
-    Detected::Unify(info)
+    CycleVerdict::Unify(info)
 }
 
 /// Fails a node that has only cyclic conjuncts.
@@ -290,7 +290,7 @@ fn cyclic_by_ancestor(
     target: Node,
     conjunct: Conjunct,
     mut info: ConjunctInfo,
-) -> Detected {
+) -> CycleVerdict {
     info.cycle = CycleType::Cyclic;
     graph.set(node, Flags::CYCLIC | Flags::CYCLIC_ANCESTOR);
     if graph.has(node, Flags::ACYCLIC_VALUE) {
@@ -306,7 +306,7 @@ fn cyclic_by_history(
     target: Node,
     conjunct: Conjunct,
     mut info: ConjunctInfo,
-) -> Detected {
+) -> CycleVerdict {
     info.cycle = CycleType::Cyclic;
     graph.set(node, Flags::CYCLIC);
     if graph.has(node, Flags::ACYCLIC_CONJUNCT) || graph.has(node, Flags::ACYCLIC_VALUE) {
@@ -324,7 +324,7 @@ fn unify_cyclic(
     target: Node,
     conjunct: Conjunct,
     mut info: ConjunctInfo,
-) -> Detected {
+) -> CycleVerdict {
     if references::may_have_followed(graph, node, target) {
         let level = graph.node(node).level;
         info.references = graph.push_reference(Reference {
@@ -335,7 +335,7 @@ fn unify_cyclic(
             next: info.references,
         });
     }
-    Detected::Unify(info)
+    CycleVerdict::Unify(info)
 }
 
 /// Whether a conjunct has come through a target since it reached the node.
@@ -347,12 +347,12 @@ fn has_come_round(graph: &Graph, node: Node, target: Node, info: ConjunctInfo) -
         .any(|reference| reference.target == target)
 }
 
-fn postpone(graph: &mut Graph, node: Node, conjunct: Conjunct) -> Detected {
+fn postpone(graph: &mut Graph, node: Node, conjunct: Conjunct) -> CycleVerdict {
     let state = graph.state_mut(node);
     if !state.cyclic.contains(&conjunct) {
         state.cyclic.push(conjunct);
     }
-    Detected::Postponed
+    CycleVerdict::Postponed
 }
 
 /// Records that a conjunct reaches a node.
@@ -388,7 +388,7 @@ pub(crate) fn recurs(graph: &Graph, node: Node) -> bool {
     };
     let mut count = 0;
     let mut at = graph.node(node).parent;
-    while at != NO_NODE && count <= RECURSION {
+    while at != NO_NODE && count <= MAXIMUM_RECURSION {
         let data = graph.node(at);
         if data.flags.contains(Flags::INLINE)
             && data
@@ -400,7 +400,7 @@ pub(crate) fn recurs(graph: &Graph, node: Node) -> bool {
         }
         at = data.parent;
     }
-    count > RECURSION
+    count > MAXIMUM_RECURSION
 }
 
 /// The ancestor that an operand or `let` merely refers to. As a value that is a structural cycle,

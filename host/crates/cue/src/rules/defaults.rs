@@ -14,7 +14,7 @@ use crate::graph::{DefaultMark, DefaultMode, Disjunct, FrameId, Graph, Leaf, NO_
 use crate::program::ExprId;
 
 /// How many combinations are kept for one value.
-const COMBINATIONS: usize = 64;
+const MAXIMUM_COMBINATIONS: usize = 64;
 
 /// The identity of a disjunction at one place in a value. In `*setting | #Tier`, both branches may
 /// contain the disjunction of `#Tier`, and each keeps or loses its default by itself.
@@ -36,7 +36,7 @@ pub(crate) fn add_combinations(leaf: &mut Leaf, combinations: Vec<Vec<DefaultMar
         {
             leaf.combinations
                 .retain(|other| !dominates(&combination, other));
-            if leaf.combinations.len() < COMBINATIONS {
+            if leaf.combinations.len() < MAXIMUM_COMBINATIONS {
                 leaf.combinations.push(combination);
             }
         }
@@ -111,21 +111,21 @@ fn affects_default(
         .iter()
         .flat_map(|leaf| &leaf.combinations)
         .any(|combination| is_narrowed(disjunction, combination));
-    let has_it = |leaf: &&Leaf| {
+    let has_disjunction = |leaf: &&Leaf| {
         leaf.combinations
             .iter()
             .flatten()
             .any(|mark| key(mark) == disjunction)
     };
     if has_surviving_default(combinations, disjunction) {
-        return is_narrowed || leaves.iter().filter(has_it).nth(1).is_some();
+        return is_narrowed || leaves.iter().filter(has_disjunction).nth(1).is_some();
     }
 
     // An override leaves one scalar. With several, the branch still has no value of its own.
     let is_scalar = |leaf: &&Leaf| matches!(leaf.value, Disjunct::Scalar(_));
     let has_several_scalars = leaves
         .iter()
-        .filter(has_it)
+        .filter(has_disjunction)
         .filter(is_scalar)
         .nth(1)
         .is_some();

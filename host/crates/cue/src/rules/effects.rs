@@ -56,7 +56,7 @@ pub(crate) struct Expansion {
 }
 
 #[derive(Default)]
-struct Affected {
+struct NodeEffects {
     seen: Set<EffectId>,
     effects: Vec<EffectId>,
     by_label: Map<Label, Vec<EffectId>>,
@@ -69,7 +69,7 @@ pub(crate) struct Effects {
     /// Where the incomplete errors arose that a test for existence or a disjunction has swallowed.
     pub swallowed: Set<Span>,
     all: Vec<Effect>,
-    nodes: Map<Node, Affected>,
+    nodes: Map<Node, NodeEffects>,
 }
 
 impl Effects {

@@ -82,11 +82,11 @@ pub(crate) fn same_optional_fields(graph: &Graph, a: Node, b: Node) -> bool {
     let x = optional_fields(graph, a);
     let y = optional_fields(graph, b);
     let same = |one: &OptionalField, other: &OptionalField| {
-        let comparison = Comparison {
+        let comparison = SyntaxComparison {
             graph,
             frames: (one.frame, other.frame),
         };
-        one.label == other.label && comparison.slots(one.slot, other.slot, 0)
+        one.label == other.label && comparison.same_slot(one.slot, other.slot, 0)
     };
     let covered = |some: &[OptionalField], all: &[OptionalField]| {
         let mut rest = all;
@@ -143,20 +143,20 @@ fn has_member(graph: &Graph, node: Node, label: Label) -> bool {
 
 /// Compares expressions by their syntax, each in its own frame. `depth` counts the struct literals
 /// that were entered.
-struct Comparison<'g> {
+struct SyntaxComparison<'g> {
     graph: &'g Graph,
     frames: (FrameId, FrameId),
 }
 
-impl Comparison<'_> {
-    fn slots(&self, a: Slot, b: Slot, depth: u32) -> bool {
+impl SyntaxComparison<'_> {
+    fn same_slot(&self, a: Slot, b: Slot, depth: u32) -> bool {
         let is_itself = a == b && versions::same_frame(self.graph, self.frames.0, self.frames.1);
         is_itself
             || a.framed == b.framed
-                && self.expressions(a.value, b.value, depth + u32::from(a.framed))
+                && self.same_expression(a.value, b.value, depth + u32::from(a.framed))
     }
 
-    fn expressions(&self, a: ExprId, b: ExprId, depth: u32) -> bool {
+    fn same_expression(&self, a: ExprId, b: ExprId, depth: u32) -> bool {
         let code = self.graph.code();
         stacker::maybe_grow(64 * 1024, 1024 * 1024, || {
             match (code.expr(a), code.expr(b)) {
@@ -173,23 +173,25 @@ impl Comparison<'_> {
                         operator: q,
                         operand: y,
                     },
-                ) => p == q && self.expressions(x, y, depth),
+                ) => p == q && self.same_expression(x, y, depth),
                 (Expr::Field { up: x, label: p }, Expr::Field { up: y, label: q }) => {
-                    p == q && self.scopes(x, y, depth)
+                    p == q && self.same_scope(x, y, depth)
                 }
                 (Expr::Unify(x), Expr::Unify(y)) | (Expr::Disjunction(x), Expr::Disjunction(y)) => {
                     x.count == y.count
                         && code
                             .marked_operands(x)
                             .zip(code.marked_operands(y))
-                            .all(|(x, y)| x.1 == y.1 && self.expressions(x.0, y.0, depth))
+                            .all(|(x, y)| x.1 == y.1 && self.same_expression(x.0, y.0, depth))
                 }
                 (Expr::List(x), Expr::List(y)) => code
                     .list(ListId(x))
                     .zip(code.list(ListId(y)))
                     .is_some_and(|(x, y)| {
                         x.len() == y.len()
-                            && x.iter().zip(y).all(|(x, y)| self.elements(*x, *y, depth))
+                            && x.iter()
+                                .zip(y)
+                                .all(|(x, y)| self.same_element(*x, *y, depth))
                     }),
                 (Expr::Struct(x), Expr::Struct(y)) => {
                     let x = code.declarations(StructId(x));
@@ -197,7 +199,7 @@ impl Comparison<'_> {
                     x.len() == y.len()
                         && x.iter()
                             .zip(y)
-                            .all(|(x, y)| self.declarations(x, y, depth + 1))
+                            .all(|(x, y)| self.same_declaration(x, y, depth + 1))
                 }
                 _ => false,
             }
@@ -205,7 +207,7 @@ impl Comparison<'_> {
     }
 
     /// Whether two references start in the same scope, each so many frames up.
-    fn scopes(&self, a: u32, b: u32, depth: u32) -> bool {
+    fn same_scope(&self, a: u32, b: u32, depth: u32) -> bool {
         match (a.checked_sub(depth), b.checked_sub(depth)) {
             (Some(a), Some(b)) => versions::same_frame(
                 self.graph,
@@ -216,19 +218,19 @@ impl Comparison<'_> {
         }
     }
 
-    fn elements(&self, a: Element, b: Element, depth: u32) -> bool {
+    fn same_element(&self, a: Element, b: Element, depth: u32) -> bool {
         match (a, b) {
-            (Element::Value(x), Element::Value(y)) => self.slots(x, y, depth),
-            (Element::Rest(Some(x)), Element::Rest(Some(y))) => self.expressions(x, y, depth),
+            (Element::Value(x), Element::Value(y)) => self.same_slot(x, y, depth),
+            (Element::Rest(Some(x)), Element::Rest(Some(y))) => self.same_expression(x, y, depth),
             (Element::Rest(None), Element::Rest(None)) => true,
             _ => false,
         }
     }
 
-    fn declarations(&self, a: &Declared, b: &Declared, depth: u32) -> bool {
+    fn same_declaration(&self, a: &Declared, b: &Declared, depth: u32) -> bool {
         let (Declared::Field(x), Declared::Field(y)) = (a, b) else {
             return false;
         };
-        (x.label, x.presence) == (y.label, y.presence) && self.slots(x.slot, y.slot, depth)
+        (x.label, x.presence) == (y.label, y.presence) && self.same_slot(x.slot, y.slot, depth)
     }
 }

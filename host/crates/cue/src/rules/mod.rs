@@ -27,7 +27,7 @@ pub(crate) mod unfinished;
 pub(crate) mod unknowns;
 pub(crate) mod variants;
 
-pub(crate) use arithmetic::Operation;
+pub(crate) use arithmetic::ScalarOperation;
 pub(crate) use branches::{Branch, Branches, FEW};
 pub(crate) use closedness::OccurrenceList;
-pub(crate) use cycles::{ALIASES, Detected};
+pub(crate) use cycles::{ALIASES, CycleVerdict};

@@ -12,7 +12,7 @@ use crate::program::Presence;
 use crate::{Node, Set};
 
 /// A closing occurrence that applies only to the fields of a conjunction.
-struct Requirement {
+struct ConjunctionRequirement {
     closing: OccurrenceId,
     conjunction: OccurrenceId,
 }
@@ -59,7 +59,7 @@ fn refused_fields(graph: &Graph, node: Node) -> Vec<(Node, Conjunct)> {
         return Vec::new();
     }
     let occurrences = &graph.occurrences;
-    let accepts = |requirement: &Requirement, evidence: OccurrenceId| {
+    let accepts = |requirement: &ConjunctionRequirement, evidence: OccurrenceId| {
         occurrences.is_ancestor(requirement.conjunction, evidence)
             && occurrences.accepts_evidence(requirement.closing, evidence)
     };
@@ -83,7 +83,7 @@ fn refused_fields(graph: &Graph, node: Node) -> Vec<(Node, Conjunct)> {
     graph.node(node).arcs.iter().filter_map(refusal).collect()
 }
 
-fn requirements(graph: &Graph, node: Node) -> Vec<Requirement> {
+fn requirements(graph: &Graph, node: Node) -> Vec<ConjunctionRequirement> {
     let mut found = Vec::new();
     let mut seen = Set::default();
     for literal in &graph.node(node).structs {
@@ -95,7 +95,7 @@ fn requirements(graph: &Graph, node: Node) -> Vec<Requirement> {
                 Closing::Opened => inside.clear(),
                 Closing::Conjunction => {
                     let new = inside.drain(..).filter(|one| seen.insert(*one));
-                    found.extend(new.map(|closing| Requirement {
+                    found.extend(new.map(|closing| ConjunctionRequirement {
                         closing,
                         conjunction: at,
                     }));

@@ -10,7 +10,7 @@ use crate::program::ExprId;
 use crate::schedule::sealing;
 
 /// How many of the references that a node follows are recorded.
-const ORIGINS: usize = 64;
+const MAXIMUM_ORIGINS: usize = 64;
 
 /// Whether an expression is the only conjunct of a node.
 fn is_sole_conjunct(graph: &Graph, node: Node, expr: ExprId) -> bool {
@@ -50,7 +50,7 @@ pub(crate) fn note_origin(graph: &mut Graph, node: Node, target: Node, conjunct:
     let origins = &mut graph.state_mut(node).origins;
     let followed = Followed { target, bare, expr };
     let position = origins.len();
-    if position < ORIGINS {
+    if position < MAXIMUM_ORIGINS {
         state::push_lean(origins, followed);
     }
     graph.timeline.note_reference(node, followed, position);
@@ -59,7 +59,8 @@ pub(crate) fn note_origin(graph: &mut Graph, node: Node, target: Node, conjunct:
 /// Whether a node has followed a reference to a target, or too many to tell.
 pub(super) fn may_have_followed(graph: &Graph, node: Node, target: Node) -> bool {
     graph.state(node).is_some_and(|state| {
-        state.origins.len() >= ORIGINS || state.origins.iter().any(|origin| origin.target == target)
+        state.origins.len() >= MAXIMUM_ORIGINS
+            || state.origins.iter().any(|origin| origin.target == target)
     })
 }
 

@@ -10,13 +10,13 @@ use crate::graph::{Conjunct, CycleType, Flags, Graph, InfoId, Reference, Referen
 use crate::program::Presence;
 
 /// A struct with a missing input at any depth, and a node that refers to that struct.
-pub(crate) struct Original {
+pub(crate) struct OriginalWithMissingInput {
     pub whole: Node,
     pub input: Node,
     pub copy: Node,
 }
 
-impl Original {
+impl OriginalWithMissingInput {
     /// Whether the copy's `field` for the input has been given `value` on purpose.
     pub fn is_completed(&self, graph: &Graph, field: Node, value: Node) -> bool {
         let declared = &graph.node(self.input).conjuncts;

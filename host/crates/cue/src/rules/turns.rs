@@ -11,7 +11,7 @@ use crate::schedule::{SEARCH_DEPTH, declarations};
 use crate::{Map, Node, Set};
 
 /// What identifies a comprehension among the tasks of a node.
-type Key = (ComprehensionId, FrameId, InfoId);
+type ComprehensionKey = (ComprehensionId, FrameId, InfoId);
 
 /// Sorts the tasks of a node. Those in or behind a cycle come last, in their present order.
 pub(crate) fn sort(graph: &mut Graph, node: Node) {
@@ -175,8 +175,13 @@ fn read_paths(graph: &Graph, node: Node, task: Task) -> Vec<Vec<Label>> {
 }
 
 /// The positions of the waiting comprehensions that name a path.
-fn adders(graph: &Graph, node: Node, path: &[Label], positions: &Map<Key, usize>) -> Vec<usize> {
-    let named = |(id, ..): &Key| {
+fn adders(
+    graph: &Graph,
+    node: Node,
+    path: &[Label],
+    positions: &Map<ComprehensionKey, usize>,
+) -> Vec<usize> {
+    let named = |(id, ..): &ComprehensionKey| {
         declarations::comprehension_names(graph.program(), *id, path, SEARCH_DEPTH)
     };
     graph
@@ -187,7 +192,7 @@ fn adders(graph: &Graph, node: Node, path: &[Label], positions: &Map<Key, usize>
         .collect()
 }
 
-fn key_of(task: &Task) -> Option<Key> {
+fn key_of(task: &Task) -> Option<ComprehensionKey> {
     if let Task::Comprehension { id, env, info } = *task {
         Some((id, env, info))
     } else {

@@ -32,7 +32,7 @@ pub(crate) struct Unfinished {
 }
 
 /// A fork that has failed.
-pub(crate) struct Loser<'g> {
+pub(crate) struct FailedFork<'g> {
     pub graph: &'g Graph,
     pub choice: Node,
     pub fork: Node,
@@ -45,7 +45,7 @@ pub(crate) struct Loser<'g> {
     pub exhausted: &'g Map<Node, Unfinished>,
 }
 
-impl Loser<'_> {
+impl FailedFork<'_> {
     /// `None` if the branch is not a struct, or if any of its errors rules it out.
     pub fn unfinished(&self) -> Option<Unfinished> {
         let graph = self.graph;

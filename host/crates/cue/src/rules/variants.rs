@@ -17,7 +17,7 @@ use crate::program::{
 };
 use crate::{Kinds, Node, Set};
 
-pub(crate) struct Variant<'g> {
+pub(crate) struct TriedBranch<'g> {
     pub graph: &'g Graph,
     pub branch: ExprId,
     /// The node that the branch was tried on, and those of the branches that have not failed.
@@ -29,7 +29,7 @@ pub(crate) struct Variant<'g> {
 /// The references that lead from the code of a branch to an expression.
 type Route<'g> = Vec<&'g Reference>;
 
-impl<'g> Variant<'g> {
+impl<'g> TriedBranch<'g> {
     /// The first mistake among the errors that have been found so far.
     pub fn mistake(&self) -> Option<BottomId> {
         let mut open = vec![self.fork];
