@@ -9,6 +9,8 @@ use crate::program::{
 use crate::syntax::ast;
 
 impl<'c, 'a> Lowering<'c, 'a> {
+    /// Lowers a comprehension. Each clause that binds a name opens a scope, which lasts until the
+    /// end of the body.
     pub(super) fn comprehension(
         &mut self,
         comprehension: &'a ast::Comprehension,
@@ -62,17 +64,22 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 },
             }
         }
+
         let around = self.repeated_by;
         if frames > 0 {
             self.repeated_by = Some(comprehension.span);
         }
         let value = self.expression(&comprehension.value);
         self.repeated_by = around;
+
+        // A `try` without a name tests the body, which has only now been lowered.
         for clause in &mut clauses {
             if let LoweredClause::Try(body) = clause {
                 *body = value;
             }
         }
+
+        // The fallback does not see the names of the clauses.
         for _ in 0..frames {
             self.pop_scope();
         }
@@ -80,6 +87,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             let id = self.braces(&fallback.body);
             self.code.add(Expr::Struct(id.0), fallback.body.span)
         });
+
         let labels = match (self.code.expr(value), fallback) {
             (Expr::Struct(id), None) => self.static_labels(StructId(id)),
             _ => None,
@@ -94,6 +102,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         ComprehensionId(self.code.comprehensions.len() as u32 - 1)
     }
 
+    /// The labels of a struct literal, if it has nothing but fields with fixed labels.
     fn static_labels(&self, id: StructId) -> Option<Vec<Label>> {
         let literal = self.code.struct_literal(id)?;
         literal

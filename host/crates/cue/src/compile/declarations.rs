@@ -40,6 +40,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
         }
     }
 
+    /// Declares the names that a field brings into its scope: its label if that is an identifier,
+    /// and its aliases.
     fn declare_field(&mut self, scope: &mut Scope<'a>, field: &'a ast::Field) {
         let mut label = &field.label;
         let mut alias: Option<&'a ast::Identifier> = None;
@@ -51,6 +53,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             alias = Some(&postfix.field).filter(|field| field.name != "_");
             self.declare_key(scope, label, postfix);
         }
+
         if let ast::Label::Identifier(identifier) = label
             && let Some(resolved) = self.label_of(label)
         {
@@ -71,6 +74,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                     .filter(|name| is_identifier(name)),
             );
         }
+
         let Some(alias) = alias else { return };
         let meaning = match label {
             ast::Label::Pattern(_) => return,
@@ -91,7 +95,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         scope.must_be_used.push((alias, false));
     }
 
-    /// The name of a field's label, in `label~(K,V)`.
+    /// Declares `K` in `label~(K,V)`, which stands for the label itself.
     fn declare_key(
         &mut self,
         scope: &mut Scope<'a>,
@@ -115,8 +119,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
         scope.names.insert(&key.name, meaning);
     }
 
-    /// Goes into a scope, whose names must not be both fields and aliases or lets, not even one
-    /// within the other.
+    /// Enters a scope. Reports each name that is both a field and an alias or `let`, even if one of
+    /// the two is in an enclosing scope.
     pub(super) fn enter(&mut self, scope: Scope<'a>) {
         for identifier in self.scopes.clashes(&scope) {
             self.clash(identifier);
@@ -124,6 +128,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         self.scopes.stack.push(scope);
     }
 
+    /// Reports a name that is both a field and an alias or `let`.
     fn clash(&mut self, identifier: &ast::Identifier) {
         let text = format!(
             "cannot have both a field and an alias or let named \"{}\", even in nested scopes",
@@ -132,6 +137,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         self.error("cue.alias", text, identifier.span, "rename one of them");
     }
 
+    /// Leaves the innermost scope, and reports its unused aliases and `let`s.
     pub(super) fn pop_scope(&mut self) {
         let Some(scope) = self.scopes.stack.pop() else {
             return;

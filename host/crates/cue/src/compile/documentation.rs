@@ -37,7 +37,8 @@ impl<'a> Lowering<'_, 'a> {
     }
 }
 
-/// Whether a value is the rest of a chain of labels, that of a field that has a name.
+/// Whether a value is the rest of a chain of labels, as `b: 1` is in `a: b: 1`, and its field has a
+/// fixed label.
 fn is_chain(value: &Expression) -> bool {
     let Expression::Struct(value) = value else {
         return false;

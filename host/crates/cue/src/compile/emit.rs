@@ -32,12 +32,14 @@ impl Code {
         );
     }
 
+    /// Appends an expression and returns its id.
     pub(super) fn add(&mut self, expr: Expr, span: Span) -> ExprId {
         self.expressions.push(expr);
         self.spans.push(span);
         ExprId(self.expressions.len() as u32 - 1)
     }
 
+    /// Appends the ids of some operands, and returns their range.
     pub(super) fn range(&mut self, operands: &[u32]) -> Operands {
         let first = self.operands.len() as u32;
         self.operands.extend_from_slice(operands);
@@ -47,6 +49,7 @@ impl Code {
         }
     }
 
+    /// Appends a number literal. A small integer is stored in the expression itself.
     pub(super) fn number(&mut self, number: Number, span: Span) -> ExprId {
         if let Number::Int(value) = number {
             return self.add(Expr::Int(value), span);

@@ -13,10 +13,12 @@ use crate::syntax::format::{binary_text, unary_text};
 use crate::syntax::{Format, format_expression, literal};
 
 impl<'c, 'a> Lowering<'c, 'a> {
+    /// Lowers an expression. If it is invalid, the result is usually `Expr::Bad`.
     pub fn expression(&mut self, expression: &'a Expression) -> ExprId {
         stacker::maybe_grow(64 * 1024, 1024 * 1024, || self.expression_inner(expression))
     }
 
+    /// The body of [`Self::expression`], which makes sure that there is enough stack.
     fn expression_inner(&mut self, expression: &'a Expression) -> ExprId {
         let span = expression.span();
         match expression {
@@ -31,13 +33,17 @@ impl<'c, 'a> Lowering<'c, 'a> {
             Expression::List(list) => self.list(list),
             Expression::Parenthesised(inner) => self.expression(&inner.inner),
             Expression::Selector(selector) => self.selector(selector),
+
             Expression::Index(index) => {
                 let base = self.expression(&index.operand);
                 let index = self.expression(&index.index);
                 self.code.add(Expr::Index { base, index }, span)
             }
+
             Expression::Slice(slice) => {
                 let base = self.expression(&slice.operand);
+
+                // `Expr::Bad` stands for an end that is left out.
                 let none = self.code.add(Expr::Bad, span);
                 let low = slice.low.as_ref().map_or(none, |low| self.expression(low));
                 let high = slice
@@ -47,6 +53,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 let operands = self.code.range(&[base.0, low.0, high.0]);
                 self.code.add(Expr::Slice(operands), span)
             }
+
             Expression::Call(call) => {
                 let mut operands = vec![self.expression(&call.function).0];
                 operands.extend(
@@ -63,6 +70,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 let operands = self.code.range(&operands);
                 self.code.add(Expr::Call(operands), span)
             }
+
             Expression::Unary(unary) => self.unary(unary),
             Expression::Binary(binary) => self.binary(binary),
             Expression::Postfix(postfix) => {
@@ -80,7 +88,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
         }
     }
 
-    /// `__closeAll` and `__reclose` close what is written in their argument, and nothing else.
+    /// Lowers a call of `__closeAll` or `__reclose`, given its lowered `operands`. These close what
+    /// is written in their argument and nothing else, so the argument has to be a literal.
     fn closing_call(&mut self, call: &ast::Call, mut operands: Vec<u32>) -> ExprId {
         let is_reclose = matches!(unparenthesised(&call.function), Expression::Identifier(name) if name.name == "__reclose");
         if !self.experiments.explicit_open {
@@ -100,6 +109,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             );
             return self.code.add(Expr::Bad, call.span);
         }
+
         let is_close =
             |called: Operands| self.code.expr(self.code.callee(called)) == Expr::Core(Core::Close);
         let is_literal =
@@ -119,6 +129,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             );
             return self.code.add(Expr::Bad, call.span);
         }
+
         if is_reclose {
             operands[1] = self.code.add(Expr::Open(ExprId(operands[1])), call.span).0;
         }
@@ -126,6 +137,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         self.code.add(Expr::Call(operands), call.span)
     }
 
+    /// Lowers `null`, a boolean, a number, a string or bytes.
     pub(super) fn literal(&mut self, literal: &ast::Literal) -> ExprId {
         let span = literal.span;
         match literal.kind {
@@ -174,6 +186,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         }
     }
 
+    /// Lowers an interpolation to its texts and expressions in turn.
     pub(super) fn interpolation(&mut self, interpolation: &'a ast::Interpolation) -> ExprId {
         let (texts, bytes) = match literal::interpolation(interpolation) {
             Ok(literal::Pieces::Strings(texts)) => (
@@ -188,6 +201,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             }
             Err(_) => return self.code.add(Expr::Bad, interpolation.span),
         };
+
         let mut pieces = Vec::new();
         let mut expressions = interpolation.expressions.iter();
         for text in &texts {
@@ -237,6 +251,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         self.code.add(Expr::List(id), list.span)
     }
 
+    /// Lowers a unary operator or a bound. A negative integer literal is folded into a constant.
     fn unary(&mut self, unary: &'a ast::Unary) -> ExprId {
         let operand = self.expression(&unary.operand);
         let bound = |operator| Expr::Bound { operator, operand };
@@ -245,6 +260,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         {
             return self.code.add(Expr::Bad, unary.span);
         }
+
         let expr = match unary.operator {
             UnaryOperator::Plus => Expr::Plus(operand),
             UnaryOperator::Minus => match self.code.expr(operand) {
@@ -278,8 +294,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
         self.code.add(expr, unary.span)
     }
 
-    /// Whether an operand may have a concrete value: a type or a bound that is written there never
-    /// has.
+    /// Whether an operand may have a concrete value. A type or a bound that is written as the
+    /// operand never has, and is reported as an error.
     fn may_be_concrete(&mut self, written: &Expression, operand: ExprId, operator: &str) -> bool {
         let is_constraint = match self.code.expr(operand) {
             Expr::Kind(_) | Expr::Bound { .. } => true,
@@ -294,6 +310,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
         !is_constraint
     }
 
+    /// Lowers a binary operator. A chain of `|` or of `&` becomes one expression with all its
+    /// operands.
     fn binary(&mut self, binary: &'a ast::Binary) -> ExprId {
         let operator = match binary.operator {
             BinaryOperator::Disjunction => {
@@ -309,6 +327,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 let operands = self.code.range(&operands);
                 return self.code.add(Expr::Disjunction(operands), binary.span);
             }
+
             BinaryOperator::Unification => {
                 let operands: Vec<u32> = binary
                     .operands()
@@ -318,6 +337,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 let operands = self.code.range(&operands);
                 return self.code.add(Expr::Unify(operands), binary.span);
             }
+
             BinaryOperator::Or => Operator::Or,
             BinaryOperator::And => Operator::And,
             BinaryOperator::Equal => Operator::Equal,
@@ -333,6 +353,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             BinaryOperator::Multiply => Operator::Multiply,
             BinaryOperator::Divide => Operator::Divide,
         };
+
         let left = self.expression(&binary.left);
         let right = self.expression(&binary.right);
         let text = binary_text(binary.operator);
@@ -341,6 +362,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         {
             return self.code.add(Expr::Bad, binary.span);
         }
+
         let id = self.code.add(
             Expr::Binary {
                 operator,
@@ -355,6 +377,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         id
     }
 
+    /// Lowers `operand.name`. A function of an imported standard package is resolved at once.
     fn selector(&mut self, selector: &'a ast::Selector) -> ExprId {
         let label = match &selector.name {
             ast::SelectorName::Identifier(identifier) => self
@@ -366,6 +389,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 _ => return self.code.add(Expr::Bad, selector.span),
             },
         };
+
         if let Expression::Identifier(identifier) = &selector.operand
             && let Some((_, NameBinding::Import(index))) = self.scopes.find(&identifier.name)
             && let Some(ImportTarget::Standard(package, _)) = self.targets.get(index)
@@ -384,6 +408,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 return self.code.add(Expr::Function(id), selector.span);
             }
         }
+
         if let Some(path) = self.missing_import(selector, label) {
             self.missing_imports.push(path);
             return self.code.add(Expr::Bad, selector.span);

@@ -10,7 +10,7 @@ use crate::program::{Core, Expr, ExprId, Imported, Operator};
 use crate::syntax::ast;
 use crate::{Kinds, Number};
 
-/// What other languages call something that CUE has.
+/// The CUE spelling of a name that other languages use for a constant or a type.
 fn cue_spelling_of(name: &str) -> Option<&'static str> {
     Some(match name {
         "True" | "TRUE" | "yes" | "Yes" | "YES" | "on" | "On" | "ON" => "true",
@@ -28,6 +28,8 @@ fn cue_spelling_of(name: &str) -> Option<&'static str> {
 const MAXIMUM_NESTED_LABELS: u32 = 10_000;
 
 impl<'c, 'a> Lowering<'c, 'a> {
+    /// Lowers an identifier to the first meaning that it has: a name in scope, a field of the
+    /// package, `self` or a predeclared name. Reports an error if it has none.
     pub(super) fn identifier(&mut self, identifier: &'a ast::Identifier) -> ExprId {
         let span = identifier.span;
         let name = identifier.name.as_str();
@@ -40,6 +42,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         if let Some(label) = self.package_names.get(name) {
             return self.package_field(*label, span);
         }
+
         if name == "self"
             && self.experiments.postfix_alias
             && let Some(up) = self.scopes.nearest_struct()
@@ -49,6 +52,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
         if let Some(expr) = self.predeclared(name, span) {
             return expr;
         }
+
+        // In its own value, the name of a `let` means that `let` only as a last resort.
         if let Some((up, meaning)) = self.scopes.find_hidden(name) {
             return self.lower_binding(up, meaning, span);
         }
@@ -56,6 +61,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             let label = self.code.interner.identifier(name, self.package);
             return self.package_field(label, span);
         }
+
         let help = self.help_for_unknown_name(name);
         self.error(
             codes::CUE_REFERENCE,
@@ -66,7 +72,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         self.code.add(Expr::Bad, span)
     }
 
-    /// What is likely meant by a name that means nothing.
+    /// The help for a reference that is not found, or an empty string if there is none to give.
     fn help_for_unknown_name(&mut self, name: &str) -> String {
         let may_search = !self.suggestions.are_exhausted();
         if may_search && self.scopes.is_quoted(name) {
@@ -80,6 +86,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                  field an alias, {aliased}:"
             );
         }
+
         if let Some(path) = standard(name) {
             let imported = self.targets.iter().position(|target| matches!(target, ImportTarget::Standard(package, _) if package.path == path));
             let Some(index) = imported else {
@@ -91,6 +98,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             let local = self.scopes.import(index).unwrap_or(name);
             return format!("the package is imported under the name {local}");
         }
+
         let names = self
             .scopes
             .visible()
@@ -120,6 +128,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         self.code.add(Expr::Select { base, label }, span)
     }
 
+    /// Lowers a name that has the binding `meaning` in the scope `up` frames further out.
     fn lower_binding(&mut self, up: u32, meaning: NameBinding<'a>, span: Span) -> ExprId {
         let expr = match meaning {
             NameBinding::Field(label) => Expr::Field { up, label },
@@ -131,6 +140,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                     .extend(self.scopes.pattern(up).map(|value| (span, value)));
                 Expr::FrameLabel { up }
             }
+
             NameBinding::Dynamic(label) => {
                 let index =
                     self.aliased_label(label.span(), span, |lowering| lowering.expression(label));
@@ -143,6 +153,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 let base = self.code.add(Expr::This { up }, span);
                 Expr::Index { base, index }
             }
+
             NameBinding::Label(label) => Expr::Text(label.text()),
             NameBinding::DynamicLabel(label) => {
                 return self
@@ -152,6 +163,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 return self
                     .aliased_label(label.span, span, |lowering| lowering.interpolation(label));
             }
+
             NameBinding::Import(index) => {
                 if let Some(used) = self.used_imports.get_mut(index) {
                     *used = true;
@@ -198,6 +210,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         lowered
     }
 
+    /// Lowers a predeclared type or function. Returns `None` if the name is not predeclared.
     pub(super) fn predeclared(&mut self, name: &str, span: Span) -> Option<ExprId> {
         if matches!(name, "__closeAll" | "__reclose") {
             return Some(self.code.add(Expr::Core(Core::CloseAll), span));
@@ -222,6 +235,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         Some(self.code.add(Expr::Kind(kinds), span))
     }
 
+    /// Lowers the name of a predeclared function.
     fn core(&mut self, name: &str, span: Span) -> Option<ExprId> {
         let core = match name {
             "len" => Core::Len,
@@ -240,6 +254,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         Some(self.code.add(Expr::Core(core), span))
     }
 
+    /// Adds the expression `kinds & >=low & <=high`, without the last part if there is no `high`.
     fn bounded_range(
         &mut self,
         kinds: Kinds,
@@ -266,6 +281,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
         self.code.add(Expr::Unify(operands), span)
     }
 
+    /// Lowers a predeclared integer type such as `uint8` or `rune` to its bounds. Returns `None`
+    /// for any other name.
     fn integer_range(&mut self, name: &str, span: Span) -> Option<ExprId> {
         if name == "rune" {
             return Some(self.bounded_range(
@@ -275,6 +292,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 span,
             ));
         }
+
         let (unsigned, bits) = match name.strip_prefix("uint") {
             Some(bits) => (true, bits),
             None => (false, name.strip_prefix("int")?),
@@ -286,6 +304,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             "8" | "16" | "32" | "64" | "128" => bits.parse().ok()?,
             _ => return None,
         };
+
         let power = |bits: u32| num_bigint::BigInt::from(1) << bits;
         let (low, high) = if unsigned {
             (num_bigint::BigInt::from(0), power(bits) - 1)
@@ -300,6 +319,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         ))
     }
 
+    /// Lowers `float32` if `small` is set, and otherwise `float64`, to its bounds.
     fn float_range(&mut self, small: bool, span: Span) -> ExprId {
         let text = if small {
             "3.40282346638528859811704183484516925440e+38"

@@ -65,7 +65,7 @@ pub(super) struct Lowering<'c, 'a> {
     pub suggestions: Suggestions,
 }
 
-/// Where standard packages lie.
+/// The directories of the standard packages, as prefixes of their import paths.
 pub(super) const STANDARD_PREFIXES: &[&str] = &["", "encoding/", "crypto/", "text/", "math/"];
 
 impl<'c, 'a> Lowering<'c, 'a> {
@@ -102,6 +102,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         }
     }
 
+    /// Reports an error at `span`, with the path of the enclosing fields. `help` may be empty.
     pub(super) fn error(&mut self, code: &str, summary: String, span: Span, help: &str) {
         let step = |label: &Label| {
             let name = self.code.interner.name(*label).0;
@@ -112,6 +113,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             }
         };
         let path = self.path.iter().map(step).collect::<Vec<_>>().join(".");
+
         let diagnostic = Diagnostic::error(
             code,
             if path.is_empty() {
@@ -128,6 +130,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         });
     }
 
+    /// The label of a field, or `None` if it is computed or a pattern.
     pub(super) fn label_of(&mut self, label: &ast::Label) -> Option<Label> {
         match label {
             ast::Label::Identifier(identifier) => Some(

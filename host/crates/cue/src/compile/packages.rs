@@ -67,11 +67,13 @@ pub struct Main<'a> {
 /// The package whose functions read comments.
 const COMMENT_READING_PACKAGE: &str = "encoding/openapi";
 
+/// Loads packages and lowers them into one program.
 pub(super) struct Compiler<'l> {
     loader: &'l mut dyn Loader,
     sources: &'l mut SourceMap,
     pub code: Code,
     pub packages: Vec<LoweredPackage>,
+    /// The target and the package name of each import path that has been loaded.
     found: HashMap<String, (ImportTarget, String)>,
     pub diagnostics: Vec<Diagnostic>,
     /// Packages that are being loaded, for cycles.
@@ -150,11 +152,13 @@ fn package_names(code: &mut Code, path: &str, files: &[ast::File]) -> Map<String
 }
 
 impl Compiler<'_> {
-    /// The main package: number 0, whatever else there is.
+    /// Lowers the main package with its data and schemas. It always gets the id 0.
     fn main(&mut self, main: &Main<'_>) {
         if main.schemas.is_empty() {
             self.package(main.path, main.files);
         } else {
+            // The main package consists of the schemas alone. Its files become another package, in
+            // whose scope the schemas are evaluated.
             self.packages.push(LoweredPackage {
                 path: Arc::from(main.path),
                 files: Vec::new(),
@@ -167,6 +171,7 @@ impl Compiler<'_> {
             let schema = self.lower_standalone(main.path, &schema, &scope);
             self.add_file(PackageId::MAIN, schema);
         }
+
         let none = Map::default();
         for (at, file) in main.data.iter().enumerate() {
             let mut lowering = Lowering::new(
@@ -185,13 +190,14 @@ impl Compiler<'_> {
         }
     }
 
-    /// A file of a package.
+    /// Adds the struct of a lowered file to a package.
     pub(super) fn add_file(&mut self, package: PackageId, file: StructId) {
         if let Some(package) = self.packages.get_mut(package.0 as usize) {
             package.files.push(file.0);
         }
     }
 
+    /// Lowers the files of a package, and first the packages that each file imports.
     fn package(&mut self, path: &str, files: &[ast::File]) -> PackageId {
         let index = PackageId(self.packages.len() as u32);
         self.packages.push(LoweredPackage {
@@ -200,6 +206,7 @@ impl Compiler<'_> {
             functions: &[],
             sensitive: Vec::new(),
         });
+
         let names = package_names(&mut self.code, path, files);
         let mut structs = Vec::new();
         let describes = |spec: &ast::ImportSpec| {
@@ -207,6 +214,7 @@ impl Compiler<'_> {
                 .is_some_and(|path| path == COMMENT_READING_PACKAGE)
         };
         self.code.is_documented |= files.iter().flat_map(ast::File::imports).any(describes);
+
         for file in files {
             let mut imports = Vec::new();
             for spec in file.imports() {
@@ -218,6 +226,7 @@ impl Compiler<'_> {
                 .iter()
                 .map(|(_, name, span)| (name.as_str(), *span))
                 .collect();
+
             let mut lowering = Lowering::new(
                 &mut self.code,
                 &mut self.diagnostics,
@@ -231,6 +240,8 @@ impl Compiler<'_> {
                 package.sensitive.append(&mut lowering.sensitive);
             }
         }
+
+        // If any file embeds a value, all files count as one struct for closedness.
         let embeds = |id: &StructId| {
             self.code
                 .struct_literal(*id)
@@ -249,6 +260,8 @@ impl Compiler<'_> {
         index
     }
 
+    /// Loads an imported package. Returns its target, and the name that it has in the importing
+    /// file.
     fn import(&mut self, spec: &ast::ImportSpec) -> (ImportTarget, String) {
         let path = match literal::string(&spec.path.text) {
             Ok(literal::Text::String(path)) => path,
@@ -262,11 +275,13 @@ impl Compiler<'_> {
         (target, local)
     }
 
-    /// The target of an import path, and the name of the package.
+    /// Loads the package of an import path, unless it is loaded already. Returns its target and its
+    /// name. A failure or an import cycle is reported at `span`, and gives a missing package.
     fn target(&mut self, path: &str, span: Span) -> (ImportTarget, String) {
         if let Some(found) = self.found.get(path) {
             return found.clone();
         }
+
         let last = path.rsplit(['/', ':']).next().unwrap_or(path).to_owned();
         let missing = (ImportTarget::Package(Imported::Missing), last.clone());
         if self.loading.iter().any(|other| other == path) || self.loading.len() > 200 {
@@ -281,6 +296,7 @@ impl Compiler<'_> {
             );
             return missing;
         }
+
         let found = match self.loader.package(path, self.sources) {
             Err(diagnostic) => {
                 let diagnostic = if diagnostic.labels.is_empty() {
@@ -334,6 +350,7 @@ impl Compiler<'_> {
         } else {
             scope.outer.open = true;
         }
+
         let index = PackageId(self.packages.len() as u32);
         self.packages.push(LoweredPackage {
             path: Arc::from(main.path),
@@ -346,8 +363,8 @@ impl Compiler<'_> {
         index
     }
 
-    /// Lowers a struct of expressions; again, where they refer to standard packages, with these
-    /// imported.
+    /// Lowers a file of standalone expressions. These may use standard packages without importing
+    /// them, so the file is lowered again with the missing imports until none is left.
     pub(super) fn lower_standalone(
         &mut self,
         path: &str,
@@ -377,6 +394,7 @@ impl Compiler<'_> {
             if missing_imports.is_empty() {
                 return id;
             }
+
             self.diagnostics.truncate(earlier_diagnostics);
             for path in missing_imports {
                 let (target, name) = self.target(&path, NOWHERE);

@@ -93,11 +93,13 @@ impl<'a> Scopes<'a> {
         self.search(name, false)
     }
 
-    /// Like [`Self::find`], for a hidden name.
+    /// Like [`Self::find`], for the name of a `let` that [`Self::hide`] has hidden.
     pub fn find_hidden(&mut self, name: &str) -> Option<(u32, NameBinding<'a>)> {
         self.search(name, true)
     }
 
+    /// Finds the innermost scope in which a name is declared, and is hidden or not as `is_hidden`
+    /// says. Marks an alias or `let` of that name as used.
     fn search(&mut self, name: &str, is_hidden: bool) -> Option<(u32, NameBinding<'a>)> {
         let (up, meaning, repeated) =
             self.stack
@@ -111,6 +113,7 @@ impl<'a> Scopes<'a> {
                     }
                     Some((up, *meaning, scope.repeated == Some(name)))
                 })?;
+
         let declaring_scopes = if repeated { 2 } else { 1 };
         for scope in self.stack.iter_mut().rev().skip(up).take(declaring_scopes) {
             if let Some((_, is_used)) = scope
@@ -124,15 +127,16 @@ impl<'a> Scopes<'a> {
         Some((up as u32, meaning))
     }
 
-    /// Hides a name of the innermost scope from [`Self::find`], or none.
+    /// Hides a name of the innermost scope from [`Self::find`]. `None` makes it visible again.
     pub fn hide(&mut self, name: Option<&'a str>) {
         if let Some(scope) = self.stack.last_mut() {
             scope.hidden = name;
         }
     }
 
-    /// The aliases and lets that clash with a field, import or variable of the same name: one of
-    /// the two is in a new scope, the other in the nearest scope around it that has the name.
+    /// The aliases and lets that clash with a field, import or variable of the same name. One of
+    /// the two declarations is in the scope `new`, and the other in the nearest enclosing scope
+    /// that has the name.
     pub fn clashes(&self, new: &Scope<'a>) -> Vec<&'a Identifier> {
         if self
             .stack
@@ -142,6 +146,7 @@ impl<'a> Scopes<'a> {
         {
             return Vec::new();
         }
+
         let around = |name: &str| {
             self.stack
                 .iter()
@@ -165,7 +170,8 @@ impl<'a> Scopes<'a> {
         own.chain(outer).collect()
     }
 
-    /// The value of the pattern whose label a name so many frames up is.
+    /// If the scope `up` frames further out names the label of a pattern, returns the span of that
+    /// pattern's value.
     pub fn pattern(&self, up: u32) -> Option<Span> {
         self.stack.iter().rev().nth(up as usize)?.pattern
     }
@@ -179,7 +185,7 @@ impl<'a> Scopes<'a> {
             .map(|up| up as u32)
     }
 
-    /// The name of an import.
+    /// The name under which the file has imported its import number `index`.
     pub fn import(&self, index: usize) -> Option<&'a str> {
         let names = &self.stack.first()?.names;
         names

@@ -30,6 +30,8 @@ impl PackageScope {
         scope
     }
 
+    /// Adds the name that a top-level declaration has. If the declaration may add fields of unknown
+    /// names, marks the package as open.
     fn declare(&mut self, code: &mut Code, path: &str, declaration: &Declaration) {
         let field = match declaration {
             Declaration::Field(field) => field,
@@ -58,6 +60,7 @@ impl PackageScope {
     }
 }
 
+/// A file without a source that has these declarations.
 pub(super) fn file(declarations: Vec<Declaration>) -> ast::File {
     ast::File {
         span: NOWHERE,
@@ -67,7 +70,7 @@ pub(super) fn file(declarations: Vec<Declaration>) -> ast::File {
     }
 }
 
-/// Values that are unified.
+/// A file that embeds each of the values, and so unifies them.
 pub(super) fn embedding(values: &[Expression]) -> ast::File {
     let embedding = |value: &Expression| {
         Declaration::Embedding(Box::new(ast::Embedding {
@@ -79,7 +82,8 @@ pub(super) fn embedding(values: &[Expression]) -> ast::File {
     file(values.iter().map(embedding).collect())
 }
 
-/// The name of the field of an expression: none that can be written.
+/// The name of the hidden field that holds the expression at `index`. No program can write such a
+/// name.
 fn asked_name(index: usize) -> String {
     format!("_<{index}>")
 }
@@ -131,8 +135,8 @@ pub(super) fn fields(values: &[Expression]) -> ast::File {
 }
 
 impl Lowering<'_, '_> {
-    /// The standard package that a selector needs an import of, where an expression may do without
-    /// it.
+    /// If a selector in a standalone expression names a member of a standard package that is not
+    /// imported, returns the import path of that package.
     pub(super) fn missing_import(
         &mut self,
         selector: &ast::Selector,
@@ -150,6 +154,7 @@ impl Lowering<'_, '_> {
         {
             return None;
         }
+
         let member = self.code.interner.name(member).0;
         let extension = || {
             self.extensions
@@ -160,6 +165,7 @@ impl Lowering<'_, '_> {
         let package = standard(name)
             .and_then(|path| crate::packages::package(&path))
             .or_else(extension)?;
+
         let declared = package.source.lines().any(|line| {
             line.strip_prefix(member)
                 .is_some_and(|rest| rest.starts_with(':'))

@@ -11,7 +11,8 @@ use crate::program::{Declared, Expr, FieldDeclaration, Presence, Slot, StructId,
 use crate::syntax::ast::{self, Expression};
 
 impl<'c, 'a> Lowering<'c, 'a> {
-    /// Lowers a file to a struct literal.
+    /// Lowers a file to a struct literal, and reports its unused imports. Each import has its local
+    /// name and its span.
     pub fn file(&mut self, file: &'a ast::File, imports: &[(&'a str, Span)]) -> StructId {
         let mut scope = Scope {
             is_struct: true,
@@ -20,11 +21,13 @@ impl<'c, 'a> Lowering<'c, 'a> {
         for (index, (name, _)) in imports.iter().enumerate() {
             scope.names.insert(name, NameBinding::Import(index));
         }
+
         let declarations: Vec<&ast::Declaration> = file.body().collect();
         let id = self.structure(scope, &declarations, file.span);
         if let Some(literal) = self.code.structs.get_mut(id.0 as usize) {
             literal.braces = false;
         }
+
         for (index, (name, span)) in imports.iter().enumerate() {
             // As in `cue`, the package clause counts as a use of its name.
             let is_package = file.package().is_some_and(|package| package.name == *name);
@@ -40,6 +43,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         id
     }
 
+    /// Lowers the declarations of a struct or a file in `scope`, and stores the literal.
     fn structure(
         &mut self,
         mut scope: Scope<'a>,
@@ -48,6 +52,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
     ) -> StructId {
         self.declare(&mut scope, declarations);
         self.enter(scope);
+
         let mut literal = StructLiteral {
             declarations: Vec::with_capacity(declarations.len()),
             constraints: Vec::new(),
@@ -64,6 +69,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             attributes: None,
             span,
         };
+
         let mut attributes = Vec::new();
         for declaration in declarations {
             self.declaration(declaration, &mut literal, &mut attributes);
@@ -71,6 +77,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         if !attributes.is_empty() {
             literal.attributes = Some(attributes.into());
         }
+
         literal.braces =
             matches!(literal.declarations.as_slice(), [Declared::Embedding(_)]) && !literal.open;
         literal.constraints.sort_by_key(|(label, _)| *label);
@@ -85,11 +92,14 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 .declarations
                 .iter()
                 .any(|declared| matches!(declared, Declared::Field(field) if field.presence == Presence::Member && is_constrained(field.label)));
+
         self.pop_scope();
         self.code.structs.push(literal);
         StructId(self.code.structs.len() as u32 - 1)
     }
 
+    /// Lowers one declaration into `literal`, and updates the flags that summarise the literal. An
+    /// attribute is appended to `attributes`.
     fn declaration(
         &mut self,
         declaration: &'a ast::Declaration,
@@ -114,6 +124,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                     literal.declarations.push(declared);
                 }
             }
+
             ast::Declaration::Let(binding) => {
                 if let Some(NameBinding::Let(id)) = self.innermost_binding(&binding.name.name) {
                     // In its own value, the name of a `let` refers to the `let` only if it has no
@@ -126,6 +137,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                     }
                 }
             }
+
             ast::Declaration::Embedding(embedding) => {
                 let value = self.expression(&embedding.value);
                 literal.embeds = true;
@@ -137,6 +149,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 literal.embeds = true;
                 literal.declarations.push(Declared::Comprehension(id.0));
             }
+
             ast::Declaration::Ellipsis(_) => literal.open = true,
             ast::Declaration::Attribute(attribute) => {
                 let text = self.code.interner.text(&attribute.text);
@@ -149,6 +162,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         }
     }
 
+    /// What a name is bound to in the innermost scope.
     fn innermost_binding(&self, name: &str) -> Option<NameBinding<'a>> {
         self.scopes
             .stack
@@ -169,8 +183,9 @@ impl<'c, 'a> Lowering<'c, 'a> {
         )
     }
 
-    /// `@sensitive()` is noted for the value and not the field, so that it goes wherever the value
-    /// is unified.
+    /// Lowers a field, and notes its value as sensitive if the field or one around it has
+    /// `@sensitive()`. The mark is on the value and not the field, so that it goes wherever the
+    /// value is unified.
     fn field_with_mark(&mut self, field: &'a ast::Field) -> Option<Declared> {
         let outer = self.is_sensitive;
         self.is_sensitive |= field.attributes.iter().any(|one| one.name() == "sensitive");
@@ -187,6 +202,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
         declared
     }
 
+    /// Lowers a field, a pattern or a field with a computed label. Returns `None` if the label is
+    /// invalid.
     fn field(&mut self, field: &'a ast::Field) -> Option<Declared> {
         let presence = match field.constraint {
             None => Presence::Member,
@@ -198,6 +215,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
             ast::Label::Alias(alias) => (Some(&alias.name), &alias.label),
             label => (None, label),
         };
+
+        // The value gets a frame of its own for the aliases that refer to this field or its label.
         let mut frame = Scope::default();
         if let Some(postfix) = &field.alias {
             if let Some(key) = &postfix.label {
@@ -214,6 +233,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 }
             }
         }
+
         match label {
             ast::Label::Pattern(list) => {
                 let element = list.elements.first()?;
@@ -235,6 +255,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 self.code.note_general(slot.value);
                 Some(Declared::Pattern { pattern, slot })
             }
+
             ast::Label::Interpolation(interpolation) => {
                 if let Some(alias) = alias {
                     frame.names.insert(&alias.name, NameBinding::This);
@@ -250,6 +271,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                     attributes,
                 })
             }
+
             ast::Label::Parenthesised(inner) => {
                 let label = self.expression(&inner.inner);
                 let slot = self.slot(frame, &field.value);
@@ -260,6 +282,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                     attributes,
                 })
             }
+
             _ => {
                 let span = label.span();
                 let label = self.label_of(label)?;
@@ -277,7 +300,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
         }
     }
 
-    /// The value of a field, pattern or element, with the frame that its aliases need.
+    /// Lowers the value of a field, pattern or element. `frame` has the aliases of the field, and
+    /// is entered only if the value needs it.
     pub(super) fn slot(&mut self, mut frame: Scope<'a>, value: &'a Expression) -> Slot {
         let mut value = value;
         if let Expression::Alias(alias) = value
@@ -289,6 +313,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             if names {
                 self.enter(frame);
             }
+
             let mut scope = Scope {
                 is_struct: true,
                 ..Scope::default()
@@ -306,6 +331,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 framed: names,
             };
         }
+
         let mut carried = false;
         if let Expression::Alias(alias) = value {
             frame.names.insert(&alias.name.name, NameBinding::This);
@@ -317,6 +343,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             // `self` in a list means the list.
             frame.is_struct = true;
         }
+
         if frame.names.is_empty() && !frame.is_struct {
             return Slot {
                 value: self.expression(value),
@@ -335,6 +362,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         }
     }
 
+    /// Lowers a struct literal in a new scope.
     pub(super) fn braces(&mut self, structure: &'a ast::Struct) -> StructId {
         let declarations: Vec<&ast::Declaration> = structure.declarations.iter().collect();
         self.structure(

@@ -17,7 +17,7 @@ const MAXIMUM_ROUNDS: u64 = 10_000;
 const UNSORTED_PASSES: usize = 8;
 
 impl Evaluator {
-    /// One attempt to settle a node.
+    /// Makes one attempt to settle a node. [`Stop::Wait`] says what the node still needs.
     pub(super) fn advance(&mut self, node: Node) -> Run<()> {
         self.step(node, ExprId::NONE)?;
         self.graph.clear(node, Flags::PARKED);
@@ -26,6 +26,8 @@ impl Evaluator {
         }
         self.discard_draft(node);
         self.seal(node)?;
+
+        // An element of a `@reference()` list only names a place, so it is not evaluated.
         let parent = self.graph.node(node).parent;
         if parent != NO_NODE
             && self.graph.has(parent, Flags::REFERENCE)
@@ -39,6 +41,7 @@ impl Evaluator {
             self.mark_settled(node);
             return Ok(());
         }
+
         // A stage that adds a conjunct starts the next round.
         for _ in 0..MAXIMUM_ROUNDS {
             self.expand(node)?;
@@ -46,6 +49,7 @@ impl Evaluator {
                 self.mark_settled(node);
                 return Ok(());
             }
+
             match self.run_tasks(node) {
                 Err(Stop::Wait(_))
                     if pending::waits_for_itself(&self.graph, node) && self.decide_one(node)? =>
@@ -55,6 +59,7 @@ impl Evaluator {
                 Err(Stop::Wait(_)) if self.choose_early(node)? => continue,
                 other => other?,
             }
+
             let is_draft = !self.seal_with_sources(node)?;
             if is_draft && !self.schedule.assumptions.is_draft(&self.graph, node) {
                 return Err(Stop::Wait(Wait::Sealed(node)));
@@ -62,9 +67,11 @@ impl Evaluator {
             if pending::is_unfinished(&self.graph, node) {
                 continue;
             }
+
             if self.choose(node)? {
                 continue;
             }
+
             let is_answered =
                 self.graph.node(node).forward == NO_NODE && self.ask_if_needed(node)?;
             if self.graph.node(node).forward != NO_NODE {
@@ -75,6 +82,7 @@ impl Evaluator {
             if is_answered {
                 continue;
             }
+
             self.finish(node)?;
             let inputs = self.graph.timeline.context.inputs;
             self.schedule
@@ -83,6 +91,7 @@ impl Evaluator {
             if pending::is_unfinished(&self.graph, node) {
                 continue;
             }
+
             if is_draft {
                 self.schedule.assumptions.drafted.insert(node);
                 self.graph.state_mut(node).clear_waits();
@@ -91,6 +100,7 @@ impl Evaluator {
             self.mark_settled(node);
             return Ok(());
         }
+
         Err(self.budget.exceed(
             &self.graph,
             "rounds for one value",
@@ -133,18 +143,22 @@ impl Evaluator {
             && sealing::is_sealed(&self.graph, node)
     }
 
+    /// Marks a node as settled, frees the state that only its evaluation needed, and queues the
+    /// fields that are wanted with it.
     fn mark_settled(&mut self, node: Node) {
         // A failed node is marked too, since its message may contain the value.
         self.tracer.mark_attributes(&mut self.graph, node);
         self.graph.node_mut(node).phase = Phase::Settled;
         self.changes.note_settled(node);
         self.log.note_change(node, Label::NONE);
+
         if !self.memo.early_selections.is_empty() {
             self.check_early_selections(node);
         }
         if let Some(state) = self.graph.node_mut(node).state.as_deref_mut() {
             state.settled();
         }
+
         if self
             .graph
             .node(node)
@@ -157,7 +171,7 @@ impl Evaluator {
             .want_below(&mut self.graph, &self.tracer, node);
     }
 
-    /// Runs the tasks of a node until none can go on.
+    /// Runs the tasks of a node until all are done. If none can go on, returns what they wait for.
     fn run_tasks(&mut self, node: Node) -> Run<()> {
         let has_tasks = |eval: &Self| {
             eval.graph
@@ -165,9 +179,11 @@ impl Evaluator {
                 .is_some_and(|state| !state.tasks.is_empty())
         };
         self.resume_cycle(node);
+
         let mut passes = 0;
         let mut retried = Retried::default();
         while has_tasks(self) {
+            // References run before comprehensions and computed labels.
             let mut progress = !self.schedule.assumptions.first.is_empty()
                 && self.run_broken_cycles(node, &mut retried)?;
             progress |= self.run_pass(node, |task| !task.is_second())?;
@@ -180,6 +196,7 @@ impl Evaluator {
             else {
                 break;
             };
+
             if progress || self.schedule.assumptions.first.contains_key(&node) {
                 self.graph.state_mut(node).forget_many_waits();
                 passes += 1;
@@ -188,6 +205,9 @@ impl Evaluator {
                 }
                 continue;
             }
+
+            // No task can go on. If the declarations only wait for fields of this node, waiting
+            // would not help.
             let wait = state.waits.last().copied().unwrap_or(Wait::Settled(node));
             let is_stalled = state.tasks.iter().all(|task| task.is_declaration())
                 && pending::waits_below(&self.graph, node);
@@ -199,7 +219,8 @@ impl Evaluator {
         Ok(())
     }
 
-    /// Runs some of the tasks once. Returns whether one finished.
+    /// Runs each task of a node for which `is_due` holds once, and removes those that finish.
+    /// Returns whether any task finished.
     pub(super) fn run_pass(&mut self, node: Node, is_due: impl Fn(Task) -> bool) -> Run<bool> {
         let mut progress = false;
         let mut index = 0;
@@ -213,6 +234,7 @@ impl Evaluator {
                 index += 1;
                 continue;
             }
+
             let outer = self.tracer.begin_reads();
             let running = self.schedule.set_running(task.info());
             let log = self.log.begin(Some(task.code()));
@@ -220,9 +242,12 @@ impl Evaluator {
             self.log.end(log, result.is_ok());
             self.schedule.set_running(running);
             let read = self.tracer.end_reads(outer);
+
             match result {
                 Ok(()) => {
                     progress = true;
+
+                    // A task that has left the node incomplete might have added fields.
                     if let Some((failed, error)) = self.graph.take_last_incomplete()
                         && failed == node
                     {
@@ -234,6 +259,7 @@ impl Evaluator {
                             self.skip_task(node, task, error);
                         }
                     }
+
                     let read = self.tracer.own_reads(&self.graph, task, read);
                     if read != TraceId::NONE {
                         self.tracer.add_to(&mut self.graph, node, read);
@@ -250,6 +276,7 @@ impl Evaluator {
         Ok(progress)
     }
 
+    /// Runs one task of a node from its start.
     pub(super) fn run_task(&mut self, node: Node, task: Task) -> Run<()> {
         match task {
             Task::Conjunct(conjunct) => self.unify_computed(node, conjunct),
@@ -282,7 +309,7 @@ impl Evaluator {
         Ok(())
     }
 
-    /// Seals a node and those that it refers to, if it can. Returns whether the node may settle.
+    /// Tries to seal a node and the targets of its references. Returns whether the node may settle.
     fn seal_with_sources(&mut self, node: Node) -> Run<bool> {
         self.seal(node)?;
         let is_sealed = sealing::is_sealed(&self.graph, node);
@@ -293,10 +320,12 @@ impl Evaluator {
         if !is_sealed && !self.schedule.assumptions.is_draft(&self.graph, node) {
             return Ok(false);
         }
+
         for source in sources {
             self.seal(source)?;
             self.effects.inherit(&mut self.graph, node, source);
         }
+
         let can_settle = sealing::can_settle(&self.graph, node);
         // The fields of a released node still wait for what blocks their originals.
         if can_settle && !self.graph.is_released(node) {
@@ -305,8 +334,10 @@ impl Evaluator {
         Ok(can_settle)
     }
 
-    /// The checks that need the complete node: cycles, closedness and validators.
+    /// Makes the checks that need the complete node: missing inputs, cycles, closedness and
+    /// validators.
     fn finish(&mut self, node: Node) -> Run<()> {
+        // Braces whose embeddings have yielded no kind are an empty struct.
         let data = self.graph.node(node);
         if data.kinds == Kinds::TOP
             && data.scalar.is_none()
@@ -321,6 +352,7 @@ impl Evaluator {
             self.graph.node_mut(node).kinds = Kinds::STRUCT;
             self.graph.set(node, Flags::STRUCT);
         }
+
         if self.graph.finality.tracks_skipped_code {
             self.apply_effects(node);
         }

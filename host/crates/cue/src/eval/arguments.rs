@@ -55,7 +55,8 @@ impl Evaluator {
         })
     }
 
-    /// Evaluates arguments, from a parameter on.
+    /// Evaluates the arguments of a call, of which the first belongs to the parameter at index
+    /// `from`. The inner error is the result of the whole call: an error, or an unknown.
     pub(super) fn arguments(
         &mut self,
         function: Function,
@@ -71,6 +72,8 @@ impl Evaluator {
             let Some(parameter) = function.parameters.get(index as usize - 1 + from) else {
                 break;
             };
+
+            // A constraint is passed as a handle, because it need not be concrete.
             if parameter.constraint {
                 match self.resolve(operand, env, at)? {
                     Target::Node(..) | Target::Scalar(_) => {}
@@ -90,6 +93,7 @@ impl Evaluator {
                 out.push(Value::Handle(self.graph.deref(target)));
                 continue;
             }
+
             let value = match self.argument(parameter.kinds, operand, env, at)? {
                 Operand::Scalar(scalar) => self.graph.scalars.value(scalar),
                 Operand::Unknown(_) => {
@@ -138,6 +142,7 @@ impl Evaluator {
                     }
                 }
             };
+
             if !value.kinds().intersects(parameter.kinds) {
                 return Ok(Err(self.wrong_kind(
                     operand,
@@ -148,14 +153,15 @@ impl Evaluator {
             }
             out.push(value);
         }
+
         if unknown {
             return Ok(Err(Operand::Unknown(function.result)));
         }
         Ok(Ok(out))
     }
 
-    /// A list or struct as a value, with handles for parts that are not concrete or that must keep
-    /// their constraints.
+    /// Converts a list or struct to a value, with handles for the parts that are not concrete or
+    /// that must keep their constraints.
     pub(super) fn loose_tree(
         &mut self,
         node: Node,
@@ -165,6 +171,7 @@ impl Evaluator {
         if !self.graph.is_composite(node) || self.graph.has(node, Flags::OPEN_ENDED) {
             return self.value_tree(node);
         }
+
         let list = self.graph.node(node).kinds == Kinds::LIST;
         let mut out = Vec::new();
         let mut stop = OneOfMany::default();
@@ -176,6 +183,7 @@ impl Evaluator {
             {
                 continue;
             }
+
             let read = |eval: &mut Self| eval.loose_part(arc, list, parts, wraps);
             let value = if wraps {
                 self.member(arc, read)
@@ -189,6 +197,7 @@ impl Evaluator {
                 other => return other,
             }
         }
+
         self.await_parts(stop)?;
         if list {
             out.sort_by_key(|(label, _)| label.id());
@@ -205,7 +214,8 @@ impl Evaluator {
         Ok(Ok(Value::Struct(fields.collect())))
     }
 
-    /// One member of a [`Self::loose_tree`].
+    /// Converts one member for [`Self::loose_tree`]. With `wraps`, its unknown and marked parts go
+    /// through [`Self::member`].
     fn loose_part(
         &mut self,
         part: Node,
@@ -227,11 +237,13 @@ impl Evaluator {
             })?,
             None => self.data_tree(part, wraps)?,
         };
+
         if matches!((&value, parts), (Err(_), ElementUse::Read))
             && self.tests_missing_input(Operand::Node(part), ExprId::NONE)?
         {
             return Ok(Err(NoValue::Unknown));
         }
+
         let graph = &self.graph;
         let tracer = &self.tracer;
         Ok(match value {
@@ -247,6 +259,7 @@ impl Evaluator {
         })
     }
 
+    /// The error for an argument whose kinds the parameter does not accept.
     fn wrong_kind(&mut self, operand: ExprId, wanted: Kinds, found: Kinds, at: Node) -> Operand {
         let reason = Reason::Text(format!(
             "cannot use a value of type {found} as {wanted} in this argument"
@@ -305,6 +318,7 @@ impl Evaluator {
         if self.graph.has(node, Flags::OPEN_ENDED) {
             return Ok(Err(NoValue::Unknown));
         }
+
         let list = self.graph.node(node).kinds == Kinds::LIST;
         let mut fields = Vec::new();
         let mut unread = None;
@@ -324,6 +338,7 @@ impl Evaluator {
             if presence != Presence::Member || !(label.is_index() || label.is_regular()) {
                 continue;
             }
+
             let read = |eval: &mut Self| eval.data_tree(arc, wraps);
             let value = if wraps {
                 self.member(arc, read)
@@ -347,10 +362,12 @@ impl Evaluator {
                 Ok(Ok(value)) => fields.push((label, value)),
             }
         }
+
         self.await_parts(stop)?;
         if let Some(unread) = unread {
             return Ok(Err(unread));
         }
+
         if list {
             fields.sort_by_key(|(label, _)| label.id());
             return Ok(Ok(Value::List(
@@ -366,12 +383,13 @@ impl Evaluator {
         Ok(Ok(Value::Struct(fields.collect())))
     }
 
+    /// Whether the reason for a missing value is a final error.
     fn is_final_failure(&self, unread: &Option<NoValue>) -> bool {
         matches!(unread, Some(NoValue::Bottom(bottom)) if self.graph.is_final(*bottom))
     }
 
-    /// The error of a list, unknown or incomplete in whole or in part, that has an element of none
-    /// of the wanted kinds.
+    /// Checks the elements of a list that is unknown or incomplete, in whole or in part. Returns an
+    /// error if an element, or the declared type of the elements, has none of the `wanted` kinds.
     pub(super) fn wrong_element(
         &mut self,
         wanted: Kinds,
@@ -390,6 +408,7 @@ impl Evaluator {
             Target::Unknown(_, declared) => (declared, Vec::new()),
             Target::Scalar(_) | Target::Bottom(_) => return Ok(None),
         };
+
         let declared = declared.and_then(|declared| {
             self.program
                 .code
@@ -428,6 +447,7 @@ fn is_more_than_data(graph: &Graph, tracer: &Tracer, part: Node) -> bool {
         if graph.has(node, Flags::HOSTED) {
             return false;
         }
+
         has_attribute |= graph
             .state(node)
             .is_some_and(|state| !state.asked.is_empty() || !state.askable.is_empty());
@@ -451,6 +471,7 @@ fn is_more_than_data(graph: &Graph, tracer: &Tracer, part: Node) -> bool {
             .any(|literal| literal.open || !literal.constraints.is_empty());
         stack.extend(graph.node(node).arcs.iter().copied());
     }
+
     (loses_fields || more && !has_attribute)
         && (!tracer.is_active() || !owners::is_in_body(graph, graph.deref(part)))
 }

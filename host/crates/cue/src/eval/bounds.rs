@@ -20,6 +20,7 @@ impl Evaluator {
             (_, kind) => kind,
         };
         self.unify_kinds(node, kinds, bound.expr)?;
+
         let state = self.graph.state_mut(node);
         if !state
             .bounds
@@ -33,7 +34,7 @@ impl Evaluator {
         Ok(())
     }
 
-    /// Unifies a bound with the value of its operand.
+    /// Evaluates the operand of a bound such as `>x`, and adds the bound to a node.
     pub(super) fn unify_computed_bound(
         &mut self,
         node: Node,
@@ -47,6 +48,7 @@ impl Evaluator {
             Operator::Match | Operator::NotMatch => Kinds::STRING,
             _ => Kinds::NUMBER | Kinds::STRING | Kinds::BYTES,
         };
+
         match self.eval_as(wanted, operand, conjunct.env, node)? {
             Operand::Scalar(value) => {
                 match bounds::invalid_operand(&mut self.graph, &mut self.budget, operator, value) {
@@ -64,6 +66,7 @@ impl Evaluator {
                     ),
                 }
             }
+
             Operand::Unknown(kinds) => {
                 self.note_unknown_value(node, operand);
                 self.graph.set(node, Flags::UNKNOWN);
@@ -78,10 +81,12 @@ impl Evaluator {
                     self.unify_kinds(node, kinds, conjunct.expr)
                 }
             }
+
             Operand::Bottom(bottom) => {
                 self.graph.fail(node, bottom);
                 Ok(())
             }
+
             Operand::Node(target) if equality && self.graph.is_composite(target) => {
                 self.unify_equality(node, conjunct, operator, target)
             }
@@ -117,6 +122,8 @@ impl Evaluator {
         Ok(())
     }
 
+    /// Whether a node satisfies a bound that was postponed to break a cycle. Both the operand and
+    /// the node have to be scalars by now.
     fn satisfies_postponed(&mut self, node: Node, conjunct: Conjunct) -> Run<bool> {
         let Some((operator, operand)) = deadlocks::bound_of(&self.graph, conjunct) else {
             return Ok(true);
@@ -168,7 +175,8 @@ impl Evaluator {
         Ok(())
     }
 
-    /// The error of `==x` or `!=x` for a value, if it fails.
+    /// Checks `value` against `==target` or `!=target`. Returns the code and the message of the
+    /// error, if there is one.
     pub(super) fn check_equality(
         &mut self,
         value: Node,

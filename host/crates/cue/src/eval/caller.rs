@@ -26,7 +26,8 @@ pub(super) struct FunctionHost<'s> {
 }
 
 impl FunctionHost<'_> {
-    /// Runs a function, unless it has to wait.
+    /// Runs a function. If the function was interrupted because a value is not ready, its result is
+    /// discarded and the wait is returned.
     pub fn call(mut self, function: Function, arguments: &[Value]) -> Run<Result<Value, Failure>> {
         self.eval.calls.is_cyclic = false;
         let mut result = (function.code)(arguments, &mut self);
@@ -44,6 +45,7 @@ impl FunctionHost<'_> {
         self.arguments.first().copied().flatten()
     }
 
+    /// Whether the call has read given data, or checks a value that is made from given data.
     fn has_given_data(&self) -> bool {
         let Evaluator { graph, tracer, .. } = &*self.eval;
         let is_given = |node| tracer.traces.is_given(graph.node(node).trace);
@@ -61,6 +63,7 @@ impl FunctionHost<'_> {
             self.eval.calls.interrupted = Some(stop);
             Failure::incomplete("an argument is not known yet")
         })?;
+
         let subject = self.subject();
         self.probe(constraint, value, true, |eval, probe| {
             let result = meets_demand(eval, probe, demand)?;
@@ -80,8 +83,9 @@ impl FunctionHost<'_> {
         })
     }
 
-    /// Unifies a constraint with a value on a separate node and passes that to `judge`. A call that
-    /// has to wait reuses the node when retried.
+    /// Unifies a constraint with a value on a separate node, and passes that node to `judge`. A
+    /// call that has to wait reuses the node when it is retried. `is_given` marks the value as
+    /// given data.
     fn probe<T>(
         &mut self,
         constraint: Node,
@@ -93,6 +97,7 @@ impl FunctionHost<'_> {
         if eval.calls.interrupted.is_some() {
             return Err(Failure::incomplete("a constraint is not known yet"));
         }
+
         let waiting = eval
             .calls
             .probes
@@ -110,6 +115,7 @@ impl FunctionHost<'_> {
             }
             probe
         });
+
         judge(eval, probe).unwrap_or_else(|stop| {
             eval.calls
                 .probes
@@ -133,6 +139,7 @@ impl Host for FunctionHost<'_> {
                 .map(|conjunct| conjunct.expr),
             value.clone(),
         );
+
         let running = &self.eval.calls.accepting;
         if running.len() >= NESTED_CHECKS || running.contains(&check) {
             self.eval.calls.is_cyclic = true;
@@ -140,6 +147,7 @@ impl Host for FunctionHost<'_> {
                 "structural cycle: the constraint contains this call",
             ));
         }
+
         self.eval.calls.accepting.push(check);
         let result = if demand != Demand::Consistent && self.has_given_data() {
             self.accepts_given(constraint, value.clone(), demand)
@@ -168,6 +176,7 @@ impl Host for FunctionHost<'_> {
                 constraints: 0,
             };
         }
+
         // A label that only an open struct would allow.
         let fresh = self.eval.graph.scalars.texts.regular("\u{0}");
         let constraints = structs::missing_fields(&self.eval.graph, node);
@@ -295,7 +304,7 @@ fn is_less(eval: &mut Evaluator, probe: Node) -> Run<Result<Option<bool>, Failur
     })
 }
 
-/// See [`Host::read`].
+/// Converts the top level of a node to a value, with a handle for each member. See [`Host::read`].
 fn read_one_level(eval: &mut Evaluator, handle: Node) -> Run<Result<Value, Failure>> {
     let unknown = |kinds| {
         Ok(Ok(Value::Partial {
@@ -316,6 +325,7 @@ fn read_one_level(eval: &mut Evaluator, handle: Node) -> Run<Result<Value, Failu
             }));
         }
     };
+
     let graph = &eval.graph;
     let kinds = eval.graph.kinds(node);
     if graph.has(node, Flags::OPEN_ENDED | Flags::UNKNOWN) {
@@ -326,6 +336,7 @@ fn read_one_level(eval: &mut Evaluator, handle: Node) -> Run<Result<Value, Failu
             "a value is not concrete: {kinds}"
         ))));
     }
+
     if kinds == Kinds::LIST {
         let mut elements = graph.data_arcs(node);
         elements.sort_by_key(|element| graph.node(*element).label.id());
@@ -333,6 +344,7 @@ fn read_one_level(eval: &mut Evaluator, handle: Node) -> Run<Result<Value, Failu
             elements.into_iter().map(Value::Handle).collect(),
         )));
     }
+
     let mut fields = Vec::new();
     for arc in eval.order.arcs(graph, node) {
         let data = graph.node(arc);

@@ -16,7 +16,7 @@ use crate::rules::errors;
 use crate::{IntegerDivision, Kinds, Node, Value};
 
 impl Evaluator {
-    /// A call as an operand.
+    /// Evaluates a call whose result is used as an operand.
     pub(super) fn call(
         &mut self,
         expr: ExprId,
@@ -32,6 +32,8 @@ impl Evaluator {
                 Core::Mod => self.divide(IntegerDivision::Mod, expr, operands, env, at),
                 Core::Quo => self.divide(IntegerDivision::Quo, expr, operands, env, at),
                 Core::Rem => self.divide(IntegerDivision::Rem, expr, operands, env, at),
+
+                // The other predeclared functions yield constraints, which need a node.
                 _ => {
                     let node = self.inline_node(expr, env, at);
                     self.value_of(node)
@@ -67,7 +69,9 @@ impl Evaluator {
             .unwrap_or(written))
     }
 
-    /// The function that an expression means.
+    /// Finds the function of a standard package that the expression `function` means. Returns its
+    /// id, the path of its package and the function. The inner error is the result of the whole
+    /// call.
     fn callee(
         &mut self,
         function: ExprId,
@@ -96,6 +100,7 @@ impl Evaluator {
                 Operand::Node(node) => (function_of(&self.graph, node), Some(node)),
             },
         };
+
         if let Some(index) = index {
             let found = self.program.code.function(index).copied();
             return Ok(match found {
@@ -108,6 +113,8 @@ impl Evaluator {
                 ))),
             });
         }
+
+        // The value is no function, but it may still become one.
         let open =
             other.is_some_and(|node| self.graph.node(node).kinds.intersects(Kinds::FUNCTION));
         let (code, text) = if open {
@@ -129,6 +136,7 @@ impl Evaluator {
         ))))
     }
 
+    /// Checks that a call has between `low` and `high` arguments. Returns the error if it does not.
     pub(super) fn argument_count(
         &mut self,
         expr: ExprId,
@@ -153,7 +161,7 @@ impl Evaluator {
         Some(self.bottom_at(ErrorCode::Eval, at, reason, expr))
     }
 
-    /// A call that is unified with a node.
+    /// Unifies a node with the result of a call, or with the validator that the call makes.
     pub(super) fn unify_call(
         &mut self,
         node: Node,
@@ -171,10 +179,12 @@ impl Evaluator {
                 | Core::MatchN
                 | Core::MatchIf),
             ) => self.unify_predeclared(node, conjunct, core, operands),
+
             Expr::Core(_) => {
                 let evaluated = self.call(conjunct.expr, operands, conjunct.env, node)?;
                 self.unify_operand(node, evaluated, conjunct)
             }
+
             _ => match self.callee(function, conjunct.expr, conjunct.env, node)? {
                 Ok((index, _, function)) if makes_validator(function, operands) => {
                     self.unify_validator(node, conjunct, index, function, operands)
@@ -213,6 +223,7 @@ impl Evaluator {
                 return self.add_validator(node, conjunct, index, function, Vec::new());
             }
         }
+
         self.unify_kinds(node, Kinds::FUNCTION, conjunct.expr)?;
         let before = *self
             .graph
@@ -230,7 +241,8 @@ impl Evaluator {
         Ok(())
     }
 
-    /// What a call reads is recorded separately, so that a function can reveal only its own arguments.
+    /// Calls a function of a standard package. What the call reads is recorded separately, so that
+    /// a function can reveal only its own arguments.
     fn call_function(
         &mut self,
         expr: ExprId,
@@ -252,6 +264,7 @@ impl Evaluator {
         result
     }
 
+    /// Evaluates the arguments, runs the function, and converts its result to an operand.
     fn run_function(
         &mut self,
         expr: ExprId,
@@ -277,6 +290,9 @@ impl Evaluator {
         ) {
             return Ok(Operand::Bottom(bottom));
         }
+
+        // Even if the result stays undecided, a list with elements of the wrong type is an error
+        // already.
         let unless_mistyped = |eval: &mut Self, undecided| {
             let Some(wanted) = element_kinds(package, function.name) else {
                 return Ok(undecided);
@@ -292,11 +308,13 @@ impl Evaluator {
             }
             Err(undecided) => return unless_mistyped(self, undecided),
         };
+
         // A result is about as large as the arguments. Functions that can grow more check the
         // budget themselves.
         let size = arguments.iter().map(Value::size).sum();
         self.budget.charge(size);
         self.budget.reserve(&self.graph, size, at, expr)?;
+
         let nodes = self.argument_nodes(function, operands, env, at)?;
         match (FunctionHost {
             eval: self,
@@ -317,6 +335,7 @@ impl Evaluator {
                 if let Some(scalar) = self.graph.scalars.value_scalar(&value) {
                     return Ok(Operand::Scalar(scalar));
                 }
+
                 let is_operand = passes_on_nodes(&value);
                 let node = self.graph.new_anonymous(at, [Datum::Value(value)]);
                 self.graph.clear(node, Flags::TEMPLATE);
@@ -333,6 +352,7 @@ impl Evaluator {
         }
     }
 
+    /// Converts the failure of a function to an error at its call, or to an exceeded limit.
     fn failed_call(
         &mut self,
         expr: ExprId,

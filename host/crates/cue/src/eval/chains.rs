@@ -28,12 +28,14 @@ impl Evaluator {
         {
             return Ok(target);
         }
+
         // Tracing needs every link to find aliases and dependencies.
         let end = if !self.tracer.is_active() {
             self.chain_end(link)?
         } else {
             link
         };
+
         if self.graph.node(node).kinds.intersects(Kinds::SCALAR)
             && !self.graph.has_structure(node)
             && let Some(scalar) = self.final_scalar(end)?
@@ -60,6 +62,8 @@ impl Evaluator {
         Ok(end)
     }
 
+    /// The target of a link in a chain, if the link is sealed and is only a reference to something
+    /// other than a definition.
     fn next_link(&mut self, link: Node) -> Run<Option<Node>> {
         if let Some(end) = self.memo.chain_ends.get(&link) {
             return Ok(Some(*end));
@@ -75,6 +79,7 @@ impl Evaluator {
         {
             return Ok(None);
         }
+
         match self.resolve(only.expr, only.env, link) {
             Ok(Target::Node(next, false)) => Ok(Some(next)),
             Ok(_) | Err(Stop::Wait(_)) => Ok(None),

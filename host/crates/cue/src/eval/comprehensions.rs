@@ -29,12 +29,15 @@ enum ClausesOutcome {
 }
 
 impl Evaluator {
-    /// Runs the clauses: the frames that the body is evaluated in.
+    /// Runs the clauses of a comprehension, to find the frames that its body is evaluated in.
     fn clauses(&mut self, node: Node, id: ComprehensionId, env: FrameId) -> Run<ClausesOutcome> {
         let program = Arc::clone(&self.program);
         let Some(comprehension) = program.code.comprehension(id) else {
             return Ok(ClausesOutcome::Frames(Vec::new()));
         };
+
+        // An iteration that stops does not stop the others, so that all their questions are raised
+        // at once.
         let mut frames = vec![env];
         let mut unknown = Vec::new();
         let mut stop = OneOfMany::default();
@@ -55,6 +58,7 @@ impl Evaluator {
             }
             frames = next;
         }
+
         self.await_parts(stop)?;
         if let Some(bottom) = bottom {
             return Ok(ClausesOutcome::Bottom(bottom));
@@ -71,7 +75,8 @@ impl Evaluator {
         Ok(ClausesOutcome::Frames(frames))
     }
 
-    /// Runs one clause in one frame. Returns the error or unknown that stops it, if any.
+    /// Runs one clause in one frame, and appends the frames for the following clause to `next`.
+    /// Returns the error or unknown that stops the clause, if any.
     pub(super) fn clause(
         &mut self,
         node: Node,
@@ -112,26 +117,32 @@ impl Evaluator {
                     other => return Ok(Some(other)),
                 }
             }
+
             LoweredClause::Let(value) => {
                 let target = self.inline_node(value, frame, node);
                 next.push(self.graph.alias_frame(frame, target, Label::NONE));
             }
+
             LoweredClause::Try(body) => {
                 if self.succeeds(body, frame, node)? {
                     next.push(frame);
                 }
             }
+
             LoweredClause::TryLet(value) => {
                 if self.succeeds(value, frame, node)? {
                     let target = self.inline_node(value, frame, node);
                     next.push(self.graph.alias_frame(frame, target, Label::NONE));
                 }
             }
+
             LoweredClause::For { source } => return self.for_clause(node, source, frame, next),
         }
         Ok(None)
     }
 
+    /// Runs a `for` clause in one frame, and appends a frame for each member of `source` to `next`.
+    /// Returns the error or unknown that stops the clause, if any.
     fn for_clause(
         &mut self,
         node: Node,
@@ -156,6 +167,7 @@ impl Evaluator {
                 ))));
             }
         };
+
         self.ensure_arcs(over)?;
         let over = self.graph.deref(over);
         if self.graph.node(over).bottom != BottomId::NONE {
@@ -164,6 +176,7 @@ impl Evaluator {
         if self.graph.has(over, Flags::OPEN_ENDED) {
             return Ok(Some(Operand::Unknown(Kinds::TOP)));
         }
+
         let kinds = self.graph.node(over).kinds;
         // Braces that hold only comprehensions are an empty struct to these.
         let is_own_struct =
@@ -181,6 +194,7 @@ impl Evaluator {
                 self.bottom_at(code, node, reason, source),
             )));
         }
+
         if !self.is_evaluated(over) {
             let unknown = |state: &NodeState| {
                 let length = state.list.as_ref().and_then(|list| list.length);
@@ -201,6 +215,7 @@ impl Evaluator {
             }
             self.graph.set(over, Flags::ITERATED);
         }
+
         // Iteration follows insertion order; only output is sorted.
         let arcs = if kinds == Kinds::LIST {
             self.order.arcs(&self.graph, over)
@@ -224,6 +239,7 @@ impl Evaluator {
                 self.note_absent(over, source, bottom);
                 return Ok(Some(Operand::Bottom(bottom)));
             }
+
             self.step(node, source)?;
             let iteration = self.graph.alias_frame(frame, arc, label);
             if let Some(cause) = unknown_order {
@@ -234,7 +250,7 @@ impl Evaluator {
         Ok(None)
     }
 
-    /// Runs a comprehension of a struct.
+    /// Runs a comprehension of a struct, and unifies the struct with the body of each iteration.
     pub(super) fn run_comprehension(
         &mut self,
         node: Node,
@@ -246,16 +262,18 @@ impl Evaluator {
         let Some(comprehension) = program.code.comprehension(id) else {
             return Ok(());
         };
+
         let outcome = self.clauses(node, id, env)?;
         self.await_rivals(node, id)?;
-        // A secret condition marks the fields that it adds. A secret `for` source also gives labels, so
-        // it marks the whole struct.
+        // A secret condition marks the fields that it adds. A secret `for` source also gives
+        // labels, so it marks the whole struct.
         let is_loop = |clause: &LoweredClause| matches!(clause, LoweredClause::For { .. });
         if !matches!(outcome, ClausesOutcome::Bottom(_))
             && !comprehension.clauses.iter().any(is_loop)
         {
             self.tracer.marks_become_guards();
         }
+
         let rule = Rule { node, id, env };
         match outcome {
             ClausesOutcome::Unknown(iterations) => {
@@ -266,10 +284,12 @@ impl Evaluator {
                 self.tracer.note_open(&mut self.graph, node, id);
                 Ok(())
             }
+
             ClausesOutcome::Bottom(bottom) => {
                 self.graph.fail(node, bottom);
                 Ok(())
             }
+
             ClausesOutcome::Frames(frames) => {
                 let complete = |frame: &FrameId| (*frame, comprehension.clauses.len());
                 self.log
@@ -277,6 +297,7 @@ impl Evaluator {
                     .record(rule, frames.iter().map(complete));
                 completion::note_loop(&self.graph, &mut self.tracer, node, id, env);
                 let info = self.tracer.guarded(&mut self.graph, info);
+
                 if frames.is_empty() && !comprehension.clauses.is_empty() {
                     return match comprehension.fallback {
                         Some(fallback) => self.unify(
@@ -290,6 +311,7 @@ impl Evaluator {
                         None => Ok(()),
                     };
                 }
+
                 self.record(node, Seen::Body(comprehension.value));
                 // Each iteration is a separate embedding, so a definition in one does not disallow
                 // the fields of another.
@@ -324,10 +346,13 @@ impl Evaluator {
         let Some(elements) = program.code.list(ListId(list)) else {
             return Ok(());
         };
+
         let mut out: Vec<(Slot, FrameId)> = Vec::new();
         let mut rest = None;
         let mut stop = None;
         let mut unknown = false;
+
+        // Collect all elements before adding any, since a later comprehension may have to wait.
         for element in elements {
             match element {
                 Element::Value(slot) => out.push((*slot, conjunct.env)),
@@ -362,6 +387,7 @@ impl Evaluator {
                                 self.tracer
                                     .note_open(&mut self.graph, node, ComprehensionId(*id));
                             }
+
                             if frames.is_empty()
                                 && let Some(fallback) = comprehension.fallback
                             {
@@ -387,17 +413,20 @@ impl Evaluator {
                 }
             }
         }
+
         if let Some(stop) = stop {
             if matches!(stop, Stop::Wait(Wait::Settled(own) | Wait::Field(own, _)) if own == node) {
                 self.unify_leading_elements(node, conjunct, elements)?;
             }
             return Err(stop);
         }
+
         if unknown {
             self.graph.set(node, Flags::OPEN_ENDED | Flags::UNKNOWN);
             self.skip_task(node, Task::List(conjunct), BottomId::NONE);
             return Ok(());
         }
+
         let info = self.tracer.guarded(&mut self.graph, conjunct.info);
         let count = out.len() as u32;
         for (index, (slot, env)) in out.into_iter().enumerate() {
@@ -425,7 +454,8 @@ impl Evaluator {
         Ok(())
     }
 
-    /// Unifies a field whose label is computed: a declaration of a struct literal.
+    /// Evaluates the computed label of the declaration at `index` in a struct literal, and adds the
+    /// field to a node.
     pub(super) fn unify_dynamic(
         &mut self,
         node: Node,
@@ -444,6 +474,7 @@ impl Evaluator {
         else {
             return Ok(());
         };
+
         let label = *label;
         let presence = *presence;
         let text = match self.eval_as(Kinds::STRING, label, env, node)? {
@@ -484,6 +515,7 @@ impl Evaluator {
                 return Ok(());
             }
         };
+
         let arc_label = Label::regular(text);
         if presence == Presence::Member
             && self.graph.has(node, Flags::ITERATED)
@@ -496,6 +528,7 @@ impl Evaluator {
             self.fail_at(ErrorCode::Eval, node, Reason::AddedLate(text), label);
             return Ok(());
         }
+
         let info = self.tracer.guarded(&mut self.graph, info);
         let arc = self.arc(node, arc_label, presence, |eval, arc| {
             eval.tracer.mark_label(&mut eval.graph, arc);

@@ -38,12 +38,14 @@ impl Evaluator {
             } else if repeats_scalar(&self.graph, node, conjunct) {
                 continue;
             }
+
             let context = |eval: &mut Self| {
                 let fork = eval.graph.timeline.step_of(node, Subject::Fork);
                 eval.conjunct_context(node, node, conjunct, fork)
             };
             self.in_context(context, |eval| eval.unify(node, conjunct))?;
         }
+
         if self
             .graph
             .state(node)
@@ -67,6 +69,7 @@ impl Evaluator {
         }
         self.tracer.note_conjunct(&mut self.graph, node, conjunct);
         cycles::note_conjunct(&mut self.graph, node, conjunct.info);
+
         match conjunct.expr.term() {
             Term::Expr => {}
             Term::Datum(_) => return self.unify_datum(node, conjunct),
@@ -75,6 +78,7 @@ impl Evaluator {
                 return self.unify_struct(node, literal, conjunct);
             }
         }
+
         let expr = self.program.code.expr(conjunct.expr);
         if expr.is_literal()
             && !(self.graph.has(node, Flags::UNROOTED) && self.program.code.is_braces(expr))
@@ -84,6 +88,7 @@ impl Evaluator {
         if let Some(scalar) = Scalar::literal(expr) {
             return self.unify_scalar(node, scalar, conjunct.expr);
         }
+
         match expr {
             Expr::Bottom => {
                 self.fail_at(ErrorCode::User, node, Reason::Explicit, conjunct.expr);
@@ -107,6 +112,7 @@ impl Evaluator {
                 None => self.unify_kinds(node, Kinds::STRING, conjunct.expr),
             },
             _ => {
+                // Anything else has to be computed, which may need to wait.
                 let now = self.graph.timeline.now();
                 if is_duplicate(&self.graph, node, conjunct, now) {
                     return Ok(());
@@ -118,6 +124,7 @@ impl Evaluator {
         }
     }
 
+    /// Unifies a node with each operand of `&`.
     fn unify_conjunction(&mut self, node: Node, conjunct: Conjunct, operands: Operands) -> Run<()> {
         let info = opening::conjunction_info(&mut self.graph, conjunct.info);
         for index in 0..operands.count {
@@ -134,6 +141,7 @@ impl Evaluator {
         Ok(())
     }
 
+    /// Unifies a node with a struct or list literal.
     #[inline(never)]
     fn unify_literal(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
         match self.program.code.expr(conjunct.expr) {
@@ -167,6 +175,7 @@ impl Evaluator {
         }
     }
 
+    /// Unifies a node with a value that was made during evaluation.
     #[inline(never)]
     fn unify_datum(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
         let Some(datum) = self.graph.datum_of(conjunct.expr).cloned() else {
@@ -189,6 +198,7 @@ impl Evaluator {
         }
     }
 
+    /// Unifies a node with an unknown of these kinds.
     pub(super) fn unify_unknown(
         &mut self,
         node: Node,
@@ -209,12 +219,14 @@ impl Evaluator {
         if self.graph.has_conjunct(node, conjunct) {
             return Ok(());
         }
+
         self.changes.note_conjunct(&self.graph, node, conjunct.expr);
         self.note_conjunct(node, conjunct);
         let data = self.graph.node_mut(node);
         data.conjuncts.push(conjunct);
         let parent = data.parent;
         let is_new = data.phase == Phase::New;
+
         if is_new
             && self.tracer.is_active()
             && self.graph.has(parent, Flags::BODY)
@@ -224,6 +236,7 @@ impl Evaluator {
             self.schedule
                 .want_final(&mut self.graph, &self.tracer, node);
         }
+
         cycles::note_conjunct(&mut self.graph, node, conjunct.info);
         if is_new && self.graph.state(node).is_none() {
             return Ok(());
@@ -231,7 +244,8 @@ impl Evaluator {
         self.pass_on(node, conjunct)
     }
 
-    /// Gives a new conjunct to all that have used the node without it.
+    /// Gives a new conjunct of a node to everything that has used the node without it: its
+    /// subscribers, its forks, and the node itself if it is already expanded.
     #[inline(never)]
     fn pass_on(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
         if self
@@ -241,21 +255,25 @@ impl Evaluator {
         {
             self.pass_to_subscribers(node, conjunct)?;
         }
+
         // A choice that has settled is not made again, so its default has to stay valid.
         if self.graph.default_node(node).is_some() && !self.graph.is_choosing(node) {
             self.record(node, Seen::Valid);
         }
+
         if let Some(state) = self.graph.state(node) {
             for fork in state.variants() {
                 self.add_conjunct(fork, conjunct)?;
             }
         }
+
         if self.graph.node(node).phase != Phase::New {
             self.reopen(node)?;
         }
         Ok(())
     }
 
+    /// Gives a new conjunct of a node to the nodes that referred to it before it was sealed.
     fn pass_to_subscribers(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
         for (subscriber, info) in self
             .graph
@@ -265,6 +283,7 @@ impl Evaluator {
             if cycles::is_back_flow(&self.graph, conjunct, node, subscriber) {
                 continue;
             }
+
             let mapped = references::rebase(
                 &mut self.graph,
                 &mut self.tracer,
@@ -299,6 +318,8 @@ impl Evaluator {
         Ok(())
     }
 
+    /// Expands a node again after it has got a conjunct. Unless it is running, it also gets another
+    /// attempt.
     fn reopen(&mut self, node: Node) -> Run<()> {
         self.log.note_change(node, Label::NONE);
         self.discard_draft(node);
@@ -331,6 +352,7 @@ impl Evaluator {
                 }
             };
         }
+
         if !matches!(expr, Expr::Try(_) | Expr::Open(_) | Expr::Call(_)) {
             cycles::note_value(&mut self.graph, node, conjunct.info);
         }
@@ -348,6 +370,7 @@ impl Evaluator {
         }
     }
 
+    /// Unifies a node with `inner...`.
     fn unify_open(&mut self, node: Node, conjunct: Conjunct, inner: ExprId) -> Run<()> {
         match self.resolve(inner, conjunct.env, node)? {
             Target::Node(target, definition) => {
@@ -373,6 +396,7 @@ impl Evaluator {
         }
     }
 
+    /// Unifies a node with the evaluated value of a conjunct.
     pub(super) fn unify_operand(
         &mut self,
         node: Node,
@@ -414,7 +438,9 @@ impl Evaluator {
     }
 }
 
-/// Whether a node already has this conjunct, from the same occurrence and branch.
+/// Whether a node already has this conjunct, from the same occurrence and branch. An earlier
+/// conjunct that needs other answers than those of `now` does not count, because either may come
+/// first.
 fn is_duplicate(graph: &Graph, node: Node, conjunct: Conjunct, now: Clock) -> bool {
     let place = |info: InfoId| (graph.info(info).occurrence, graph.info(info).within);
     let same = |Conjunct { expr, env, info }: &Conjunct| {
@@ -422,6 +448,7 @@ fn is_duplicate(graph: &Graph, node: Node, conjunct: Conjunct, now: Clock) -> bo
     };
     let seen = graph.state(node).map_or(&[][..], |state| &state.seen);
     graph.count_visits(seen.len() / 4);
+
     let is_rival = |other: &Conjunct| {
         *other != conjunct
             && graph

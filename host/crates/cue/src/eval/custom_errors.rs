@@ -33,6 +33,7 @@ impl Evaluator {
                 value => self.message_part(value, argument)?,
             },
         };
+
         // As a branch of a disjunction, it only words the failure of the other branches.
         let code = if self.graph.info(conjunct.info).within == ExprId::NONE {
             ErrorCode::User
@@ -43,6 +44,7 @@ impl Evaluator {
         Ok(())
     }
 
+    /// Fails a node because the argument of `error` is not a string.
     fn refuse_message(&mut self, node: Node, found: Kinds, argument: ExprId) -> Run<()> {
         self.fail_at(
             ErrorCode::Eval,
@@ -56,8 +58,8 @@ impl Evaluator {
         Ok(())
     }
 
-    /// Unlike other interpolations, that of a message never fails: it may mention the very value
-    /// that is wrong.
+    /// Builds the text of an interpolated message. Unlike other interpolations, this never fails,
+    /// because the message may mention the very value that is wrong.
     fn interpolated_message(&mut self, pieces: Operands, env: FrameId, at: Node) -> Run<String> {
         let mut message = String::new();
         for index in 0..pieces.count {

@@ -32,6 +32,8 @@ struct OpenDisjunction {
 }
 
 impl Evaluator {
+    /// Adds a disjunction to a node, to be decided later. If a branch has been chosen for it
+    /// already, unifies that branch instead.
     pub(super) fn unify_disjunction(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
         // A template's `null | string` is never printed, so it can be kept as two kinds.
         if self.graph.info(conjunct.info).hosted != Hosted::No
@@ -45,6 +47,7 @@ impl Evaluator {
                 Ok(())
             };
         }
+
         if let Some((branch, mode)) = forks::choice(&self.graph, node, conjunct) {
             return self.unify_branch(node, conjunct, branch, mode);
         }
@@ -58,6 +61,9 @@ impl Evaluator {
             // Already decided, but the branch may now arrive through another definition.
             return self.unify_branch(node, conjunct, branch, mode);
         }
+
+        // A repetition is kept too, because the chosen branch has to be unified for each
+        // occurrence.
         let state = self.graph.state_mut(node);
         let mut known = state
             .disjunctions
@@ -99,6 +105,7 @@ impl Evaluator {
             self.graph.state_mut(node).disjunctions.clear();
             return Ok(false);
         }
+
         if state.forks.is_none() {
             if branches::drop_unions(&mut self.graph, node) {
                 return Ok(false);
@@ -106,6 +113,9 @@ impl Evaluator {
             let Some(groups) = self.filter_disjunctions(node)? else {
                 return Ok(true);
             };
+
+            // If an unknown or an answer of the host decides the choice, only the kinds of the
+            // branches are kept.
             let is_unknown =
                 self.graph.has(node, Flags::UNKNOWN) && self.graph.node(node).scalar.is_none();
             let awaits_answer = || !attributes::askable(&self.graph, &self.tracer, node).is_empty();
@@ -139,6 +149,7 @@ impl Evaluator {
                 self.graph.state_mut(node).disjunctions.clear();
                 return Ok(false);
             }
+
             if let Some(joined) = self.decide_scalars(node, &groups)? {
                 return Ok(joined);
             }
@@ -147,6 +158,7 @@ impl Evaluator {
                 return Ok(true);
             }
         }
+
         self.evaluate_forks(node)
     }
 
@@ -168,10 +180,12 @@ impl Evaluator {
                 disjunction.expr,
             ));
         }
+
         if let Some(conflict) = self.early_conflict(node)? {
             self.graph.fail(node, conflict);
             return Ok(());
         }
+
         self.log.note_replaced(&self.graph, node);
         self.in_context(
             |eval| eval.fork_context(node),
@@ -210,14 +224,16 @@ impl Evaluator {
         Ok(waiting && self.filter_disjunctions(node)?.is_none())
     }
 
-    /// The disjunctions of a node with their remaining branches, or `None` if filtering decided
-    /// one.
+    /// Removes the branches that certainly conflict with a node. Returns the disjunctions with
+    /// their remaining branches, or `None` as soon as one disjunction has failed or has been
+    /// decided.
     fn filter_disjunctions(&mut self, node: Node) -> Run<Option<SmallVec<[OpenDisjunction; 1]>>> {
         let mut disjunctions: SmallVec<[Conjunct; 2]> =
             self.graph.state(node).map_or_else(SmallVec::new, |state| {
                 SmallVec::from_slice(&state.disjunctions)
             });
         order::sort_disjunctions(&self.graph, node, &mut disjunctions);
+
         let mut groups = SmallVec::new();
         for disjunction in disjunctions {
             let branches = branches::flatten(&self.graph, disjunction);
@@ -227,6 +243,7 @@ impl Evaluator {
                     left.push(*branch);
                 }
             }
+
             match left.as_slice() {
                 [] => {
                     self.fail_empty_disjunction(node, disjunction, &branches);
@@ -280,7 +297,8 @@ impl Evaluator {
         )
     }
 
-    /// Decides disjunctions of literal scalars and kinds without forks.
+    /// Decides disjunctions of literal scalars and kinds without forks. Returns `None` if forks are
+    /// needed, and otherwise whether the node has changed.
     fn decide_scalars(&mut self, node: Node, groups: &[OpenDisjunction]) -> Run<Option<bool>> {
         let data = self.graph.node(node);
         if !data.arcs.is_empty()
@@ -290,6 +308,7 @@ impl Evaluator {
         {
             return Ok(None);
         }
+
         let base = data.kinds;
         let is_more = |state: &NodeState| {
             !state.bounds.is_empty()
@@ -303,6 +322,7 @@ impl Evaluator {
         let Some(state) = self.graph.state(node) else {
             return Ok(None);
         };
+
         // Without a mark there is no default, whichever combination leads to a value.
         let is_unmarked = state.canonical.is_none()
             && state
@@ -317,6 +337,9 @@ impl Evaluator {
         if (is_unmarked || is_alone) && groups.iter().all(|group| group.left.len() <= FEW) {
             return self.decide_few(node, base, groups);
         }
+
+        // Unify each value so far with each branch of the next disjunction, and merge equal
+        // results.
         let combinations = if is_unmarked {
             Vec::new()
         } else {
@@ -339,6 +362,7 @@ impl Evaluator {
                     let Some(met) = branches::meet(&self.graph, old.value, simple) else {
                         continue;
                     };
+
                     let mark = || {
                         occurrences.iter().map(|conjunct| {
                             branches::mark(&self.graph, node, *conjunct, branch.mode)
@@ -349,6 +373,7 @@ impl Evaluator {
                         .iter()
                         .map(|combination| combination.iter().copied().chain(mark()).collect())
                         .collect();
+
                     let known = places
                         .get(&met)
                         .copied()
@@ -370,7 +395,8 @@ impl Evaluator {
         self.conclude(node, all).map(Some)
     }
 
-    /// Decides small disjunctions of which at most one has a default.
+    /// The fast path of [`Self::decide_scalars`], for small disjunctions of which at most one has a
+    /// default. `base` has the kinds of the node so far.
     fn decide_few(
         &mut self,
         node: Node,
@@ -402,7 +428,8 @@ impl Evaluator {
         self.set_disjuncts(node, &all).map(Some)
     }
 
-    /// Resolves the defaults among the surviving leaves and stores the result.
+    /// Resolves the defaults among the surviving leaves and stores the result. Returns what
+    /// [`Self::set_disjuncts`] does.
     pub(super) fn conclude(&mut self, node: Node, leaves: Vec<Leaf>) -> Run<bool> {
         let mut all = defaults::resolve(&leaves);
         let state = self.graph.state_mut(node);
@@ -417,7 +444,8 @@ impl Evaluator {
         self.set_disjuncts(node, &all)
     }
 
-    /// Stores the remaining disjuncts. A single one becomes the value of the node.
+    /// Stores the remaining disjuncts, each with whether it is a default. A single disjunct becomes
+    /// the value of the node. Returns whether the node got a scalar, a kind or an error.
     fn set_disjuncts(&mut self, node: Node, all: &[(Disjunct, bool)]) -> Run<bool> {
         // A draft keeps its disjunctions and forks, because it will choose again.
         if all.len() > 1
@@ -427,6 +455,8 @@ impl Evaluator {
             self.keep_disjuncts(node, all);
             return Ok(false);
         }
+
+        // Record the disjunctions as decided, so that a repetition does not open them again.
         let state = self.graph.state_mut(node);
         state.disjuncts.clear();
         let first = state
@@ -447,6 +477,7 @@ impl Evaluator {
         if state.forks.is_some() {
             state.forks = None;
         }
+
         match all {
             [] => {
                 self.fail_at(
@@ -481,6 +512,7 @@ impl Evaluator {
         Ok(true)
     }
 
+    /// Stores several disjuncts, and gives the node the union of their kinds.
     fn keep_disjuncts(&mut self, node: Node, all: &[(Disjunct, bool)]) {
         let kinds = all.iter().fold(Kinds::NONE, |kinds, (disjunct, _)| {
             kinds | self.graph.kinds_of_disjunct(*disjunct)
@@ -489,7 +521,8 @@ impl Evaluator {
         self.graph.state_mut(node).disjuncts = all.into();
     }
 
-    /// Adds a leaf, or merges it into an equal one. Only the leaves at `similar` can be equal.
+    /// Adds a leaf to `all`, or merges it into an equal leaf. Only the leaves at the positions in
+    /// `similar` can be equal, and a new leaf's position is added there.
     pub(super) fn add_leaf(
         &mut self,
         all: &mut Vec<Leaf>,

@@ -22,12 +22,14 @@ struct Restrictions {
 }
 
 impl Restrictions {
+    /// The numbers of refused and of narrowed fields.
     fn counts(&self) -> [usize; 2] {
         [&self.refused, &self.narrowed]
             .map(|fields| fields.iter().map(|(_, labels)| labels.len()).sum())
     }
 
-    /// The sorted paths. Unlike labels, they compare the same however the program is ordered.
+    /// The sorted paths of the refused and of the narrowed fields. Unlike labels, paths compare the
+    /// same however the program is ordered.
     fn paths(&self, graph: &Graph) -> [Vec<String>; 2] {
         [&self.refused, &self.narrowed].map(|fields| {
             let mut all = Vec::new();
@@ -60,6 +62,8 @@ impl Evaluator {
         if is_wider(old, new) {
             return false;
         }
+
+        // The disjunct with fewer restrictions wins. The paths only break ties.
         let old = self.restrictions(old);
         if old == Restrictions::default() {
             return false;
@@ -69,6 +73,8 @@ impl Evaluator {
         new != old && new.counts().cmp(&old.counts()).then_with(by_name).is_lt()
     }
 
+    /// Collects the unset optional fields at and below a value that closedness refuses or a pattern
+    /// narrows.
     fn restrictions(&mut self, value: Node) -> Restrictions {
         let mut found = Restrictions::default();
         let mut open = vec![value];
@@ -82,11 +88,13 @@ impl Evaluator {
                 }));
                 continue;
             }
+
             open.extend(&self.graph.node(node).arcs);
             if state.is_none_or(|state| state.requirements.is_empty() && state.patterns.is_empty())
             {
                 continue;
             }
+
             let has_patterns = state.is_some_and(|state| !state.patterns.is_empty());
             let mut labels = equality::optional_labels(&self.graph, node);
             let mut refused = closedness::undeclared_constraints(&self.graph, node, &labels);
@@ -101,6 +109,7 @@ impl Evaluator {
                     && refused.binary_search(label).is_err()
                     && self.has_pattern_for(node, *label)
             });
+
             for (fields, labels) in [(&mut found.refused, refused), (&mut found.narrowed, labels)] {
                 if !labels.is_empty() {
                     fields.push((paths::path(&self.graph, node), labels));

@@ -13,6 +13,7 @@ impl Evaluator {
         stacker::maybe_grow(64 * 1024, 4 * 1024 * 1024, || self.identical_inside(a, b))
     }
 
+    /// The body of [`Self::identical`], which makes sure that there is enough stack.
     fn identical_inside(&mut self, a: Node, b: Node) -> Run<bool> {
         let a = self.graph.deref(a);
         let b = self.graph.deref(b);
@@ -20,10 +21,12 @@ impl Evaluator {
             return Ok(true);
         }
         self.step(a, ExprId::NONE)?;
+
         // Required fields may not have been evaluated yet.
         for node in [a, b] {
             self.try_settle(node)?;
         }
+
         let a = self.graph.deref(a);
         let b = self.graph.deref(b);
         let x = self.graph.node(a);
@@ -39,6 +42,7 @@ impl Evaluator {
             (Some(p), Some(q)) if self.graph.scalars.same(p, q) => {}
             _ => return Ok(false),
         }
+
         if closedness::has_requirements(&self.graph, a)
             != closedness::has_requirements(&self.graph, b)
             || !equality::same_optional_fields(&self.graph, a, b)
@@ -51,6 +55,8 @@ impl Evaluator {
         {
             return Ok(false);
         }
+
+        // The disjuncts may be in any order.
         let of = |node: Node| {
             self.graph
                 .state(node)
@@ -70,6 +76,7 @@ impl Evaluator {
                 return Ok(false);
             }
         }
+
         let arcs = self.graph.node(a).arcs.clone();
         for arc in arcs {
             let Some(other) = self.graph.find_arc(b, self.graph.node(arc).label) else {
@@ -107,6 +114,7 @@ impl Evaluator {
         if incomplete != BottomId::NONE {
             return Ok(Err(incomplete));
         }
+
         let mut stack = vec![(a, b)];
         while let Some((a, b)) = stack.pop() {
             self.step(a, ExprId::NONE)?;
@@ -136,8 +144,8 @@ impl Evaluator {
         Ok(Ok(true))
     }
 
-    /// Why a value cannot be compared: a final error, else an incomplete one, else
-    /// `BottomId::NONE`.
+    /// The reason why a value cannot be compared: a final error in it, or else its first incomplete
+    /// part. Returns `BottomId::NONE` if the value can be compared.
     pub(super) fn not_comparable(&mut self, node: Node) -> Run<BottomId> {
         let mut stack = vec![node];
         let mut incomplete = BottomId::NONE;
@@ -174,6 +182,7 @@ impl Evaluator {
                     }
                 }
             };
+
             if self.graph.is_final(found) {
                 return Ok(found);
             }

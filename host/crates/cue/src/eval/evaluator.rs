@@ -202,6 +202,7 @@ impl Evaluator {
         }
     }
 
+    /// Creates an error. See [`errors::create`].
     pub(super) fn bottom(
         &mut self,
         code: ErrorCode,
@@ -212,6 +213,7 @@ impl Evaluator {
         errors::create(&mut self.graph, &self.tracer, code, node, reason, spans)
     }
 
+    /// Creates an error of the node `at`, with the position of `expr`.
     pub(super) fn bottom_at(
         &mut self,
         code: ErrorCode,
@@ -222,6 +224,7 @@ impl Evaluator {
         errors::create_at(&mut self.graph, &self.tracer, code, at, reason, expr)
     }
 
+    /// Fails a node with an error at the position of `expr`.
     pub(super) fn fail_at(&mut self, code: ErrorCode, node: Node, reason: Reason, expr: ExprId) {
         errors::fail_at(&mut self.graph, &self.tracer, code, node, reason, expr)
     }

@@ -17,7 +17,8 @@ impl Evaluator {
         }
     }
 
-    /// Forgets it if another unknown, or a choice of values, may turn out to conflict with it.
+    /// Forgets what [`Self::note_unknown`] has remembered for a node, if this further conjunct may
+    /// turn out to conflict with it. That applies to another unknown, and to a choice of values.
     pub(super) fn note_unchecked(&mut self, node: Node, Conjunct { expr, env, .. }: Conjunct) {
         let code = &self.program.code;
         let kinds = self.graph.node(node).kinds;
@@ -47,8 +48,8 @@ impl Evaluator {
         }
     }
 
-    /// The operand of a test against `_|_`, given that it is unknown: a node if it may be sure to
-    /// exist.
+    /// A node for the unknown operand of a test against `_|_`, if the operand is an interpolation
+    /// or a sum. Only those may be sure to exist.
     pub(super) fn tested_text(&mut self, expr: ExprId, env: FrameId, at: Node) -> Option<Node> {
         self.pieces(expr).map(|_| self.inline_node(expr, env, at))
     }
@@ -68,6 +69,8 @@ impl Evaluator {
         let Target::Node(mut node, _) = self.resolve(text, env, at)? else {
             return Ok(false);
         };
+
+        // Look through wrapped members for the interpolation itself.
         loop {
             node = self.read_answered(node)?;
             let Some((expr, _)) = self.memo.unknowns.get(&node) else {
@@ -80,6 +83,7 @@ impl Evaluator {
         }
     }
 
+    /// Whether a node's trace names a failure, such as incomplete code or a missing input.
     pub(super) fn depends_on_failure(&self, node: Node) -> bool {
         let traces = &self.tracer.traces;
         let asks = traces.get(self.graph.node(node).trace).asks;
@@ -98,8 +102,10 @@ impl Evaluator {
             if !self.comes_from_attributes(node) {
                 return Ok(false);
             }
+
             let source = self.memo.unknowns.get(&node).copied();
-            // An error in a `let` or an operand is not reported, so the test may be meant to catch it.
+            // An error in a `let` or an operand is not reported, so the test may be meant to catch
+            // it.
             let is_quiet = self.graph.has(node, Flags::BINDING | Flags::TEMPLATE);
             if is_quiet && !self.is_unconstrained(node, source.map(|(expr, _)| expr)) {
                 return Ok(false);
@@ -110,6 +116,7 @@ impl Evaluator {
             let Some((expr, env)) = source else {
                 continue;
             };
+
             open.extend(self.calls.members.originals.get(&expr));
             for piece in self.pieces(expr).unwrap_or_default() {
                 match self.resolve(piece, env, node)? {

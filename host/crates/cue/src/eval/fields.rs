@@ -52,7 +52,8 @@ impl Evaluator {
         Ok(())
     }
 
-    /// Adds the value of a field, pattern or element to an arc.
+    /// Adds the value of a field, pattern or element to an arc of `parent`. `declared` says whether
+    /// the value comes from a field that is neither optional nor required.
     pub(super) fn add_slot(
         &mut self,
         arc: Node,
@@ -110,6 +111,7 @@ impl Evaluator {
                 fill(eval, arc)
             },
         )?;
+
         if is_new {
             if self
                 .graph
@@ -203,6 +205,7 @@ impl Evaluator {
         let Some(structure) = self.program.code.struct_literal(literal) else {
             return Ok(());
         };
+
         let from = structure
             .constraints
             .partition_point(|(other, _)| *other < label);

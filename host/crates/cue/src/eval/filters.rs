@@ -25,7 +25,8 @@ struct BranchField {
 }
 
 impl Evaluator {
-    /// Whether a branch certainly conflicts with the node.
+    /// Whether the branch `expr` of a disjunction certainly conflicts with a node. In case of
+    /// doubt, returns false and leaves the decision to a fork.
     pub(super) fn conflicts(
         &mut self,
         node: Node,
@@ -43,6 +44,7 @@ impl Evaluator {
         {
             return Ok(true);
         }
+
         if expr.is_datum() {
             return match self.graph.datum_of(expr).cloned() {
                 Some(Datum::Node(target)) => self.conflicts_node(node, target, None),
@@ -58,6 +60,7 @@ impl Evaluator {
                 _ => Ok(false),
             };
         }
+
         let found = self.program.code.expr(expr);
         if let Some(scalar) = Scalar::literal(found) {
             return Ok(bounds::excludes(
@@ -67,6 +70,7 @@ impl Evaluator {
                 scalar,
             ));
         }
+
         self.note_choice(node, disjunction);
         match found {
             Expr::Bottom => Ok(true),
@@ -116,6 +120,8 @@ impl Evaluator {
         }
     }
 
+    /// Whether a struct literal gives a field a constant or a type that contradicts the scalar
+    /// which the node has in that field.
     fn conflicts_literal(&mut self, node: Node, literal: StructId) -> Run<bool> {
         let program = Arc::clone(&self.program);
         let Some(structure) = program.code.struct_literal(literal) else {
@@ -131,6 +137,7 @@ impl Evaluator {
             let Some(arc) = self.graph.find_arc(node, field.label) else {
                 continue;
             };
+
             let conflicts = match (
                 self.program.code.expr(field.slot.value),
                 self.known_scalar(arc)?,
@@ -163,6 +170,9 @@ impl Evaluator {
         Ok(if is_arbitrary { None } else { data.scalar })
     }
 
+    /// Whether a node certainly conflicts with the `target` of a branch. If the branch is a
+    /// reference, `reference` has whether it names a definition, and its disjunction. Closedness is
+    /// then checked too.
     fn conflicts_node(
         &mut self,
         node: Node,
@@ -174,6 +184,7 @@ impl Evaluator {
         if target == node {
             return Ok(false);
         }
+
         let data = self.graph.node(target);
         if self.graph.is_final(data.bottom) && data.phase == Phase::Settled {
             // A fork shows whether the error is a mistake in the definition, or unfinished code.
@@ -185,6 +196,7 @@ impl Evaluator {
                 });
             return Ok(!(self.missing.is_active && (data.label.is_definition() || is_unfinished)));
         }
+
         if !data.kinds.intersects(self.graph.node(node).kinds)
             && !structs::is_struct_by_default(&self.graph, target)
         {
@@ -198,6 +210,8 @@ impl Evaluator {
                 scalar,
             ));
         }
+
+        // The fields of the target count only once they are final.
         if data.phase != Phase::Settled
             || data
                 .state
@@ -207,6 +221,8 @@ impl Evaluator {
         {
             return Ok(false);
         }
+
+        // Look for a discriminator: a field whose scalar the target does not accept.
         for arc in SmallVec::<[Node; 16]>::from_slice(&self.graph.node(node).arcs) {
             let Some(other) = self.graph.find_arc(target, self.graph.node(arc).label) else {
                 continue;
@@ -223,6 +239,8 @@ impl Evaluator {
                 return Ok(true);
             }
         }
+
+        // A closed target also conflicts if it refuses one of the node's fields.
         let Some((definition, disjunction)) = reference else {
             return Ok(false);
         };
@@ -258,6 +276,7 @@ impl Evaluator {
             }
             return Ok((scalar, self.graph.node(self.graph.deref(field)).kinds));
         }
+
         let mut scalar = None;
         let mut kinds = Kinds::TOP;
         for conjunct in conjuncts
@@ -272,7 +291,8 @@ impl Evaluator {
         Ok((scalar, kinds))
     }
 
-    /// Fails a node with one error for each branch.
+    /// Fails a node whose branches have all been ruled out by filters, with one error for each
+    /// branch.
     pub(super) fn fail_empty_disjunction(
         &mut self,
         node: Node,
@@ -294,11 +314,13 @@ impl Evaluator {
                 failed.push(self.bottom_at(ErrorCode::User, node, Reason::Explicit, branch.expr));
                 continue;
             }
+
             let other = errors::expr_culprit(&self.graph, branch.expr, Kinds::TOP);
             let mut spans = vec![spans::of_expr(&self.graph, branch.expr)];
             spans.extend(spans::of_conflict(&self.graph, node, branch.expr));
             failed.push(self.bottom(ErrorCode::Eval, node, Reason::Conflict(found, other), spans));
         }
+
         self.fail_at(
             errors::disjunction_code(&self.graph, &failed),
             node,
@@ -327,8 +349,8 @@ impl Evaluator {
         unfinished::is_failed_lookup(self.graph.bottom_data(error)?).then_some(error)
     }
 
-    /// The error of the bound that rules out a branch such as `int & <=17` or `#Port`. A branch that is
-    /// only a bound already shows it.
+    /// The error of the bound that rules out a branch such as `int & <=17` or `#Port`. A branch
+    /// that is only a bound already shows it.
     fn violated_bound(
         &mut self,
         node: Node,
@@ -339,6 +361,7 @@ impl Evaluator {
         if matches!(self.program.code.expr(expr), Expr::Bound { .. }) {
             return None;
         }
+
         let kind = self.graph.scalars.kind(scalar);
         let mut open = vec![expr];
         let mut found = Vec::new();
@@ -374,6 +397,7 @@ impl Evaluator {
                 _ => {}
             }
         }
+
         let bound = found
             .into_iter()
             .find(|bound| !bounds::satisfies(&mut self.graph, &mut self.budget, scalar, *bound))?;
@@ -397,6 +421,7 @@ impl Evaluator {
             return None;
         }
         let (declared, closed) = self.fields_of_branch(node, expr, disjunction)?;
+
         let mut nearest = None;
         for declared in declared {
             let Some(arc) = self.graph.find_arc(node, declared.label) else {
@@ -413,6 +438,7 @@ impl Evaluator {
             if declared.value.is_none() && declared.kinds.intersects(self.graph.scalars.kind(own)) {
                 continue;
             }
+
             let reason = Reason::Conflict(
                 Culprit::Scalar(own),
                 declared
@@ -436,6 +462,8 @@ impl Evaluator {
                 break;
             }
         }
+
+        // Without a conflicting value, it is closedness that has ruled the branch out.
         if let (None, Some(target)) = (&nearest, closed) {
             let arcs = self.graph.node(node).arcs.to_vec();
             let refused = arcs
@@ -451,6 +479,7 @@ impl Evaluator {
                 spans,
             ));
         }
+
         let (arc, reason, spans) = nearest?;
         Some(self.bottom(ErrorCode::Eval, arc, reason, spans))
     }
@@ -488,6 +517,7 @@ impl Evaluator {
             });
             return Some((declared.collect(), None));
         }
+
         if !self.program.code.is_reference(expr) {
             return None;
         }

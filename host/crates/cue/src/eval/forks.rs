@@ -25,8 +25,9 @@ const UNCHECKED_CHOICES: usize = 3;
 const CONFLICT_DEPTH: u32 = 4;
 
 impl Evaluator {
-    /// Evaluates the forks and keeps those that do not fail. Incomplete ones are dropped too: the
-    /// node is sealed, so nothing can complete them.
+    /// Evaluates the forks of a node and keeps those that do not fail. Incomplete forks are dropped
+    /// too: the node is sealed, so nothing can complete them. Returns whether the node has changed
+    /// and needs another round.
     pub(super) fn evaluate_forks(&mut self, node: Node) -> Run<bool> {
         let Some(forks) = self.graph.state(node).and_then(|state| state.forks.clone()) else {
             return Ok(false);
@@ -36,6 +37,7 @@ impl Evaluator {
                 .add_to(&mut self.graph, case, self.tracer.reads());
             return self.conclude(node, defaults::leaves_of(&self.graph, case));
         }
+
         let mut leaves: Vec<Leaf> = Vec::new();
         let mut by_digest: Map<u64, Vec<usize>> = Map::default();
         let mut known = Vec::new();
@@ -55,6 +57,7 @@ impl Evaluator {
                     continue;
                 }
             }
+
             // The reads of a branch decided whether it survives.
             let read = self.graph.node(self.graph.deref(*fork)).trace;
             self.tracer.add_to(&mut self.graph, node, read);
@@ -67,6 +70,7 @@ impl Evaluator {
                 failed.push(bottom);
                 continue;
             }
+
             self.effects.inherit_from_fork(&mut self.graph, node, *fork);
             for mut leaf in defaults::leaves_of(&self.graph, *fork) {
                 defaults::unite_keys(&self.graph, &mut leaf, &mut known);
@@ -83,6 +87,7 @@ impl Evaluator {
                 self.add_leaf(&mut leaves, by_digest.entry(digest).or_default(), leaf)?;
             }
         }
+
         if is_needed {
             self.await_parts(unfinished)?;
         } else {
@@ -91,6 +96,7 @@ impl Evaluator {
         if self.withhold_choice(node, &forks, !failed.is_empty())? {
             return Ok(false);
         }
+
         if !assumed.is_empty()
             && sealing::can_settle(&self.graph, node)
             && versions::canonical(&self.graph, node) == node
@@ -98,6 +104,7 @@ impl Evaluator {
             self.record(node, Seen::Valid);
         }
         leaves.extend(assumed);
+
         if leaves.is_empty() {
             let spans = vec![spans::of_expr(&self.graph, forks.disjunction.0)];
             let code = errors::disjunction_code(&self.graph, &failed);
@@ -108,6 +115,7 @@ impl Evaluator {
             state.forks = None;
             return Ok(true);
         }
+
         for bottom in failed {
             self.note_swallowed(bottom);
         }
@@ -124,6 +132,7 @@ impl Evaluator {
         {
             self.graph.set(node, Flags::UNKNOWN);
         }
+
         // The surviving disjuncts supersede an incomplete error of the node.
         if self.graph.error_code(node) == Some(ErrorCode::Incomplete) {
             self.graph.node_mut(node).bottom = BottomId::NONE;
@@ -139,9 +148,9 @@ impl Evaluator {
         })
     }
 
-    /// In a recursive call such as `#F & {in: x}`: the one fork that accepts the arguments. Its
-    /// other fields are left unevaluated, as in a call without cases, so that the recursion goes
-    /// only as deep as its result is read.
+    /// For a recursive call such as `#F & {in: x}`, returns the fork that accepts the arguments, if
+    /// exactly one does. Its other fields are left unevaluated, as in a call without cases, so that
+    /// the recursion goes only as deep as its result is read.
     fn only_case(&mut self, call: Node, forks: &[Node]) -> Run<Option<Node>> {
         if !self.graph.has(call, Flags::BINDING)
             || !self.graph.has(call, Flags::CYCLIC)
@@ -149,6 +158,7 @@ impl Evaluator {
         {
             return Ok(None);
         }
+
         let is_argument = |arc: &&Node| {
             self.graph
                 .node(**arc)
@@ -164,6 +174,7 @@ impl Evaluator {
             .filter(is_argument)
             .map(|arc| self.graph.node(*arc).label)
             .collect();
+
         let mut accepting = None;
         for &fork in forks {
             if self.accepts_arguments(fork, &arguments)? && accepting.replace(fork).is_some() {
@@ -173,6 +184,7 @@ impl Evaluator {
         Ok(accepting)
     }
 
+    /// Whether neither a fork nor any of its fields with these labels has failed.
     fn accepts_arguments(&mut self, fork: Node, arguments: &[Label]) -> Run<bool> {
         self.ensure_arcs(fork)?;
         for label in arguments {
@@ -198,6 +210,7 @@ impl Evaluator {
         {
             return Ok(None);
         }
+
         let mut open = vec![(fork, 0)];
         while let Some((node, depth)) = open.pop() {
             for arc in self.graph.node(node).arcs.clone() {
@@ -241,8 +254,9 @@ impl Evaluator {
         self.await_parts(unfinished)
     }
 
-    /// Whether there is a final error at or below a node. Unless the search ends at one, it offers
-    /// the parts that are `unfinished`.
+    /// Evaluates a node and its descendants, and returns whether one has a final error. The search
+    /// ends at the first error, unless `past_errors` is set. If it does not end early, the parts
+    /// that have to wait are offered to `unfinished`.
     pub(super) fn look_for_errors(
         &mut self,
         node: Node,
@@ -265,13 +279,15 @@ impl Evaluator {
                             continue;
                         }
                         waits.push((wait, at));
-                        // A search that will not wait has to see the conflicts that are there already.
+                        // A search that will not wait has to see the conflicts that are there
+                        // already.
                         if !self.schedule.assumptions.valid.contains(&self.reading.node) {
                             continue;
                         }
                     }
                 }
             }
+
             let node = self.graph.deref(node);
             let data = self.graph.node(node);
             found |= self.graph.is_final(data.bottom);
@@ -286,6 +302,7 @@ impl Evaluator {
                 arc.presence != Presence::Optional && !arc.flags.contains(Flags::ON_STACK)
             }));
         }
+
         for (wait, at) in waits {
             unfinished.offer(wait, at.0);
         }
@@ -301,6 +318,7 @@ impl Evaluator {
             self.schedule
                 .want_with(&mut self.graph, &self.tracer, fork, wanted);
         }
+
         if let Some(state) = self
             .graph
             .state(node)
@@ -309,6 +327,7 @@ impl Evaluator {
             let subscribers = state.subscribers.clone();
             self.graph.state_mut(fork).subscribers.extend(subscribers);
         }
+
         // Nodes that refer to one of the old fields get the conjuncts of the new one.
         for arc in self.graph.node(node).arcs.clone() {
             let label = self.graph.node(arc).label;
@@ -320,6 +339,7 @@ impl Evaluator {
                 .state(arc)
                 .map_or_else(ThinVec::new, |state| state.subscribers.clone());
             self.graph.node_mut(arc).forward = new;
+
             for (subscriber, info) in subscribers {
                 // The fork and its fields have followed their own references.
                 if self.graph.is_at_or_below(subscriber, node) {

@@ -44,10 +44,12 @@ impl Evaluator {
         }
     }
 
-    /// Marks a node as hosted. Returns the info for the fields of the template.
+    /// Marks a node as hosted, and records its owner. Returns the info for the fields of the
+    /// template.
     pub(super) fn unify_host(&mut self, node: Node, kind: Text, info: InfoId) -> Run<InfoId> {
         self.tracer.activate();
         self.graph.set(node, Flags::HOSTED);
+
         let mut data = self.graph.info(info);
         let mut owner = if data.via == NO_NODE {
             node
@@ -59,6 +61,7 @@ impl Evaluator {
             owner = node;
             data.via = NO_NODE;
         }
+
         let state = self.graph.state_mut(node);
         state.host = Some(kind);
         if state.owner.is_none() {
@@ -72,6 +75,7 @@ impl Evaluator {
         }))
     }
 
+    /// The owner of the hosted node that a conjunct was copied from.
     fn owner_of(&mut self, via: Node) -> Run<Node> {
         let via = self.graph.deref(via);
         if self.graph.node(via).phase == Phase::New {
@@ -98,6 +102,7 @@ impl Evaluator {
         {
             return Ok(None);
         }
+
         self.ensure_arcs(node)?;
         let node = self.graph.deref(node);
         if attributes::has_value(&self.graph, node) {
@@ -106,6 +111,8 @@ impl Evaluator {
         if let Some(shadow) = self.graph.state(node).and_then(|state| state.shadow) {
             return Ok(Some(shadow));
         }
+
+        // Create the shadow. Its conjuncts name the field as their origin.
         let data = self.graph.node(node);
         let parent = data.parent;
         let label = data.label;
@@ -132,6 +139,7 @@ impl Evaluator {
         if !self.tracer.is_active() || asked.contains(&FAILED) {
             return Ok(false);
         }
+
         let has_value = asked.is_empty() && attributes::has_value(&self.graph, node);
         let is_composite =
             self.graph.is_composite(node) && !attributes::is_empty_open_list(&self.graph, node);
@@ -140,6 +148,7 @@ impl Evaluator {
         {
             return Ok(false);
         }
+
         let askable = attributes::askable(&self.graph, &self.tracer, node);
         let shadow_of = self.graph.state(node).and_then(|state| state.canonical);
         let is_shadow = shadow_of
@@ -156,6 +165,7 @@ impl Evaluator {
             {
                 continue;
             }
+
             let is_mine = is_shadow || !owners::is_own(&self.graph, node, info.owner);
             if is_mine
                 && !askable.iter().any(|other| {
@@ -210,6 +220,7 @@ impl Evaluator {
         let Some(question) = self.ask(node, owner, path, original)? else {
             return Ok(true);
         };
+
         if self
             .graph
             .state(node)
@@ -245,11 +256,14 @@ impl Evaluator {
         if let Some(question) = self.questions.find(owner, &path) {
             return Ok(Some(question));
         }
+
         if self.is_in_opened_operand(owner) || !self.is_in_chosen_variant(owner, node)? {
             self.graph.set(node, Flags::UNKNOWN);
             self.graph.state_mut(node).asked.push(FAILED);
             return Ok(None);
         }
+
+        // The question for a function includes its arguments, which have to be concrete.
         let function = owners::host_kind(&self.graph, owner) == Some("function");
         let call = if function {
             match self.call_arguments(owner, path.first().copied())? {
@@ -283,6 +297,7 @@ impl Evaluator {
         } else {
             None
         };
+
         let at = spans::of_node(&self.graph, node);
         let bound = self.graph.node(self.graph.deref(original)).kinds;
         let read = if call.is_some() {
@@ -331,6 +346,7 @@ impl Evaluator {
         {
             return Ok(true);
         }
+
         for variant in graph.ancestors(graph.deref(owner)) {
             let choice = graph.deref(versions::canonical(graph, variant));
             // Only the code inside a struct still sees the fields that it had before it was forked.
@@ -342,6 +358,7 @@ impl Evaluator {
             if !is_replaced || !is_fork && !graph.is_at_or_below(reader, variant) {
                 continue;
             }
+
             if self.schedule.assumptions.drafted.contains(&choice)
                 && !sealing::can_settle(graph, choice)
             {
@@ -358,6 +375,8 @@ impl Evaluator {
         Ok(true)
     }
 
+    /// Collects the regular fields of a hosted function as its arguments, without the field
+    /// `result` that is being asked for.
     fn call_arguments(
         &mut self,
         owner: Node,
@@ -365,6 +384,7 @@ impl Evaluator {
     ) -> Run<Result<Value, NoValue>> {
         self.ensure_arcs(owner)?;
         let owner = self.graph.deref(owner);
+
         let mut fields = Vec::new();
         let mut reading = self.tracer.reads();
         for arc in self.order.arcs(&self.graph, owner) {
@@ -383,6 +403,7 @@ impl Evaluator {
                 );
                 return Ok(Err(NoValue::Bottom(bottom)));
             }
+
             match self.value_tree(arc)? {
                 Ok(value) => fields.push((
                     Arc::clone(self.graph.scalars.texts.get(label.text())),
@@ -406,7 +427,8 @@ impl Evaluator {
         Ok(Ok(Value::Struct(fields)))
     }
 
-    /// The error for an attribute whose type has only `null` in common with its reader.
+    /// The error for an attribute whose type has only `null` in common with the node that reads it,
+    /// if that is the case.
     fn never_fits(&mut self, node: Node, question: QuestionId) -> Option<BottomId> {
         let declared = self.questions.get(question)?.bound;
         let values = Kinds(declared.0 & !Kinds::NULL.0);
@@ -420,7 +442,8 @@ impl Evaluator {
         Some(self.bottom(ErrorCode::Eval, node, reason, Vec::new()))
     }
 
-    /// The error for an optional field that the host has no value for either.
+    /// The error for a null answer, if the question was about an optional field that the body does
+    /// not set.
     fn stays_unset(&mut self, node: Node, question: QuestionId) -> Option<BottomId> {
         let label = *self
             .questions
@@ -458,6 +481,8 @@ impl Evaluator {
         }
     }
 
+    /// Adds the host's answer to a node as a conjunct. If the node has decided disjunctions without
+    /// the answer, a new version of the node replaces it.
     fn take_answer(&mut self, node: Node, question: QuestionId, answer: Answer) -> Run<()> {
         let (marks, owner, arguments) = self
             .questions
@@ -469,6 +494,7 @@ impl Evaluator {
         let read = self.tracer.traces.union(read, arguments);
         self.tracer.add_to(&mut self.graph, node, read);
         state::push_lean(&mut self.graph.state_mut(node).asked, question);
+
         let datum = match answer {
             Answer::Known(Value::Null) => self
                 .stays_unset(node, question)
@@ -488,12 +514,14 @@ impl Evaluator {
                 Datum::Bottom(bottom)
             }
         };
+
         if matches!(datum, Datum::Unknown(_))
             && attributes::extends_stand_in(&self.graph, node)
             && self.graph.is_struct(node)
         {
             self.graph.set(node, Flags::OPEN_ENDED);
         }
+
         let expr = self.graph.push_datum(datum);
         let info = self.graph.push_info(ConjunctInfo {
             trace: read,
@@ -505,6 +533,7 @@ impl Evaluator {
             info,
         };
         self.note_conjunct(node, conjunct);
+
         if self
             .graph
             .state(node)
@@ -518,6 +547,7 @@ impl Evaluator {
             self.graph.node_mut(node).conjuncts.push(conjunct);
             return Ok(());
         }
+
         // Decide the disjunctions again, with the answer as a conjunct. An enclosing choice must
         // not use the values that they had without the answer.
         self.graph.state_mut(node).leaves = ThinVec::new();
@@ -535,6 +565,7 @@ impl Evaluator {
             .map_or((ThinVec::new(), None, ThinVec::new()), |state| {
                 (state.choices.clone(), state.canonical, state.asked.clone())
             });
+
         let decided = self.graph.new_node(parent, label, presence);
         let data = self.graph.node_mut(decided);
         data.flags = flags;

@@ -39,6 +39,7 @@ impl Evaluator {
         self.constrain_length(node, elements.len() as u32, None, conjunct.expr)
     }
 
+    /// Unifies a node with a list literal. A literal with comprehensions becomes a task.
     pub(super) fn unify_list(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
         let Expr::List(list) = self.program.code.expr(conjunct.expr) else {
             return Ok(());
@@ -54,6 +55,7 @@ impl Evaluator {
             self.graph.push_task(node, Task::List(conjunct));
             return Ok(());
         }
+
         let mut index = 0;
         let mut rest = None;
         for element in elements {
@@ -86,7 +88,9 @@ impl Evaluator {
         Ok(())
     }
 
-    /// Constrains the length of a list, and the elements beyond it.
+    /// Applies the shape of a list literal with `count` elements to a node. `rest` is `None` for a
+    /// closed list, `Some(None)` for `...`, and `Some(Some(_))` for `...T`, which is applied to the
+    /// elements from `count` on.
     pub(super) fn constrain_length(
         &mut self,
         node: Node,
@@ -111,6 +115,7 @@ impl Evaluator {
             );
             return Ok(());
         }
+
         match rest {
             None => list.length = Some(count),
             Some(rest) => {
@@ -141,6 +146,7 @@ impl Evaluator {
         )
     }
 
+    /// Applies the length and each `...T` of a list to its new element at `index`.
     pub(super) fn constrain_element(&mut self, node: Node, arc: Node, index: u32) -> Run<()> {
         let Some(list) = self
             .graph
@@ -161,6 +167,7 @@ impl Evaluator {
             );
             self.graph.fail(node, bottom);
         }
+
         for (from, rest) in rests {
             if let Some(conjunct) = rest
                 && index >= from

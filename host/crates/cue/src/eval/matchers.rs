@@ -44,8 +44,8 @@ enum Unification {
 }
 
 impl Evaluator {
-    /// Adds `matchN` or `matchIf` to a node. With `full`, the value is the first argument and the
-    /// node gets the verdict.
+    /// Adds `matchN` or `matchIf` to a node as a validator. With `has_value_argument`, the first
+    /// argument is the value to check instead, and the node gets the verdict as a boolean.
     pub(super) fn unify_match(
         &mut self,
         node: Node,
@@ -65,6 +65,7 @@ impl Evaluator {
             self.ensure(target)?;
             nodes.push(self.graph.deref(target));
         }
+
         if let Some(bottom) = nodes
             .iter()
             .find_map(|argument| error_of_argument(&self.graph, core, *argument))
@@ -87,6 +88,7 @@ impl Evaluator {
             );
             return Ok(());
         }
+
         let opens = Some(self.graph.info(conjunct.info).occurrence);
         let validator = Validator {
             opens,
@@ -108,6 +110,7 @@ impl Evaluator {
             };
             return self.unify_operand(node, result, conjunct);
         }
+
         cycles::note_value(&mut self.graph, node, conjunct.info);
         self.graph.has_matchers = true;
         self.graph.state_mut(node).validators.push(validator);
@@ -115,6 +118,7 @@ impl Evaluator {
     }
 
     /// Checks a value against a `matchN`, `matchIf` or equality, unless that would never end.
+    /// Returns the mismatch, if there is one.
     pub(super) fn check_match_once(
         &mut self,
         validator: &Validator,
@@ -131,6 +135,7 @@ impl Evaluator {
                 .filter(|(expr, _)| *expr == validator.expr)
                 .map(|(_, outer)| *outer)
         };
+
         // A recursion over data with unknown parts is checked when they are known.
         if size.is_none() && outer().next().is_some() {
             if self.graph.checks_given_data {
@@ -139,6 +144,8 @@ impl Evaluator {
             }
             return Ok(None);
         }
+
+        // A recursion whose data does not get smaller would never end.
         if outer()
             .filter(|outer| outer.is_some() && *outer <= size)
             .count()
@@ -147,6 +154,7 @@ impl Evaluator {
             return Ok(matches!(validator.check, Check::Match(..))
                 .then_some((ErrorCode::Structural, Reason::Structural)));
         }
+
         self.calls.checking.push((validator.expr, size));
         let checked = self.check_match(validator, value);
         self.calls.checking.pop();
@@ -160,6 +168,7 @@ impl Evaluator {
         })
     }
 
+    /// Runs a `matchN`, `matchIf` or equality on a value.
     fn check_match(&mut self, validator: &Validator, value: Node) -> Run<MatchVerdict> {
         match &validator.check {
             Check::Match(core, arguments) => match (core, &**arguments) {
@@ -178,6 +187,8 @@ impl Evaluator {
         }
     }
 
+    /// Checks `matchN(count, list)`: the number of constraints in `list` that the value satisfies
+    /// must be one that `count` admits.
     fn check_match_n(&mut self, count: Node, list: Node, value: Node) -> Run<MatchVerdict> {
         let list = self.graph.deref(list);
         let constraints = self
@@ -199,6 +210,8 @@ impl Evaluator {
                 Unification::Cyclic | Unification::Invalid(_) => {}
             }
         }
+
+        // The verdict is undecided if the constraints that depend on unknowns could change it.
         let holds = self.admits(count, Scalar::Int(matched));
         if (1..=undecided).any(|more| self.admits(count, Scalar::Int(matched + more)) != holds) {
             return Ok(MatchVerdict::Undecided(cause));
@@ -206,6 +219,8 @@ impl Evaluator {
         if holds {
             return Ok(MatchVerdict::Satisfied);
         }
+
+        // The error is only incomplete if more constraints may still come to match.
         let later = (1..=open).any(|more| self.admits(count, Scalar::Int(matched + more)));
         let code = if later {
             ErrorCode::Incomplete
@@ -221,6 +236,7 @@ impl Evaluator {
         )))
     }
 
+    /// Checks `matchIf(condition, then, otherwise)` on a value.
     fn check_match_if(
         &mut self,
         condition: Node,
@@ -276,6 +292,7 @@ impl Evaluator {
         Ok(value)
     }
 
+    /// Whether a node is a struct or list whose set of members depends on no unknown.
     fn has_known_shape(&self, node: Node) -> bool {
         let node = self.graph.deref(node);
         self.graph.is_composite(node) && !self.graph.has(node, Flags::UNKNOWN | Flags::OPEN_ENDED)
@@ -285,6 +302,7 @@ impl Evaluator {
     fn partly_known(&mut self, node: Node) -> Run<Value> {
         let node = self.graph.deref(node);
         self.ensure(node)?;
+
         // A host that answers no questions writes `_` for an unknown.
         let is_blank = |one: &Conjunct| {
             self.program.code.is_top(one.expr)
@@ -299,12 +317,14 @@ impl Evaluator {
         if !self.has_known_shape(node) {
             return Ok(self.value_tree(node)?.unwrap_or(Value::Handle(node)));
         }
+
         let mut members = Vec::new();
         for arc in self.graph.data_arcs(node) {
             let value =
                 stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || self.partly_known(arc))?;
             members.push((self.graph.node(arc).label, value));
         }
+
         if self.graph.kinds(node) == Kinds::LIST {
             members.sort_by_key(|(label, _)| label.id());
             return Ok(Value::List(
@@ -318,7 +338,8 @@ impl Evaluator {
         Ok(Value::Struct(fields.collect()))
     }
 
-    /// Unifies the data of a value with a constraint.
+    /// Unifies a constraint with `data`, the data of `value`, on a separate node, and judges the
+    /// result.
     fn try_constraint(&mut self, constraint: Node, value: Node, data: ExprId) -> Run<Unification> {
         let waiting = self
             .memo
@@ -334,6 +355,7 @@ impl Evaluator {
             self.tracer.note_derived(&self.graph, probe);
             probe
         });
+
         // A deadlock is broken in this probe. A new one would run into it again.
         self.judge_probe(probe, constraint).inspect_err(|_| {
             self.memo
@@ -342,11 +364,13 @@ impl Evaluator {
         })
     }
 
+    /// Evaluates a probe with everything below it, and classifies the outcome.
     fn judge_probe(&mut self, probe: Node, constraint: Node) -> Run<Unification> {
         self.ensure(probe)?;
         if self.has_final_error(probe)? {
             return Ok(Unification::Invalid(self.graph.final_error_in(probe)));
         }
+
         let mut result = Unification::Valid;
         let mut open = vec![probe];
         while let Some(node) = open.pop() {
@@ -357,6 +381,7 @@ impl Evaluator {
             if self.graph.checks_given_data && self.graph.has(node, Flags::UNKNOWN) {
                 continue;
             }
+
             let data = self.graph.node(node);
             let is_given = || {
                 data.conjuncts
@@ -373,6 +398,7 @@ impl Evaluator {
             };
             open.extend(data.arcs.iter().filter(counts));
         }
+
         if result == Unification::Valid
             && self.graph.checks_given_data
             && let Some(cause) = undecided::cause(&self.graph, &mut self.tracer, probe)
@@ -405,6 +431,7 @@ impl Evaluator {
         {
             return Ok(false);
         }
+
         if data
             .conjuncts
             .iter()

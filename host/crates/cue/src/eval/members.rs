@@ -34,12 +34,14 @@ impl Evaluator {
             other => Ok(other),
         });
         let trace = self.tracer.end_reads(outer);
+
         let unmarked = self.tracer.traces.without_marks(trace);
         // A plain copy would make the order of a struct look known.
         let unknown_order = match value {
             Ok(Ok(Value::Struct(_))) => self.unknown_order(part, OrderReader::Function),
             _ => None,
         };
+
         match value {
             Ok(Ok(value))
                 if trace != unmarked
@@ -70,6 +72,7 @@ impl Evaluator {
             && undecided::cause(&self.graph, &mut self.tracer, part).is_some()
     }
 
+    /// An unknown with the kinds of a part.
     fn unknown_member(&mut self, part: Node) -> Run<Value> {
         let value = self.value_of(part)?;
         Ok(Value::Partial {
@@ -78,18 +81,22 @@ impl Evaluator {
         })
     }
 
+    /// Puts the value of a part into a node that has the part's trace, and returns a handle for
+    /// that node. A repeated call gets the same node.
     fn wrap(&mut self, part: Node, value: Value, trace: TraceId) -> Value {
         if let Some(&known) = self.calls.members.wrappers.get(&(part, trace))
             && self.wrapped(known).is_some_and(|(_, old)| *old == value)
         {
             return Value::Handle(known);
         }
+
         // The trace of a conjunct would spread to the fields, which have their own.
         let is_struct = value.kinds() == Kinds::STRUCT && !matches!(value, Value::Partial { .. });
         let info = self.graph.push_info(ConjunctInfo {
             trace: if is_struct { TraceId::NONE } else { trace },
             ..ConjunctInfo::NONE
         });
+
         let wrapper = self.graph.new_anonymous(ROOT, [Datum::Value(value)]);
         let data = self.graph.node_mut(wrapper);
         data.flags = Flags::FORCE_SEALED | Flags::BINDING;

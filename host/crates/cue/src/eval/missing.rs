@@ -1,9 +1,9 @@
 //! Keeps a default from standing in for a missing input: a tag that is not set, or a required field
 //! that is absent.
 //!
-//! In CUE, such an input is only a type, which a default, a fallback or a test for existence absorbs
-//! without an error. Here their result is unknown instead, and its trace names the input, as it would
-//! name [skipped code](super::skipped).
+//! In CUE, such an input is only a type, which a default, a fallback or a test for existence
+//! absorbs without an error. Here their result is unknown instead, and its trace names the input,
+//! as it would name [skipped code](super::skipped).
 
 use pravo_diag::{Diagnostic, Span, codes};
 
@@ -21,7 +21,8 @@ use crate::rules::unfinished::Unfinished;
 use crate::rules::variants::contains;
 use crate::{Kinds, Map, Node, Set};
 
-/// An input is identified by the node of its field.
+/// The missing inputs, and the nodes that they affect. An input is identified by the node of its
+/// field.
 #[derive(Default)]
 pub(crate) struct MissingInputs {
     pub is_active: bool,
@@ -62,6 +63,8 @@ pub(crate) struct MissingInputs {
 }
 
 impl Evaluator {
+    /// Notes whether a declaration makes its field a possible input: a required field, or a tag
+    /// that is not set.
     pub(super) fn note_declaration(&mut self, arc: Node, field: &FieldDeclaration, info: InfoId) {
         let missing = &mut self.missing;
         if !missing.is_active || self.graph.info(info).hosted != Hosted::No {
@@ -77,6 +80,7 @@ impl Evaluator {
         }
     }
 
+    /// Notes that the running node uses `node` as an operand, if that lacks an input.
     pub(super) fn note_operand(&mut self, node: Node) {
         if let Some(input) = self.missing.lacking.get(&node) {
             self.missing.readers.insert(self.reading.node, *input);
@@ -93,6 +97,7 @@ impl Evaluator {
         let Some(data) = graph.bottom_data(error) else {
             return;
         };
+
         match (&data.reason, graph.code().expr(expr)) {
             (Reason::Undefined(..), Expr::Select { .. }) => {
                 missing.failed_selectors.insert(error);
@@ -108,12 +113,13 @@ impl Evaluator {
         }
     }
 
-    /// Makes a node that is about to settle unknown if it has a default in place of an input. An open
-    /// list or a struct is its own default.
+    /// Makes a node that is about to settle unknown if it has a default in place of an input. An
+    /// open list or a struct is its own default.
     pub(super) fn check_inputs(&mut self, node: Node) -> Run<()> {
         if self.missing.required.is_empty() && self.missing.tags.is_empty() {
             return Ok(());
         }
+
         let graph = &self.graph;
         let data = self.graph.node(node);
         let field = versions::canonical(graph, node);
@@ -124,6 +130,7 @@ impl Evaluator {
         if has_value && field == node {
             self.missing.optional_tags.extend(tag);
         }
+
         let has_elements = graph.state(node).and_then(|state| state.list.as_ref());
         if data.bottom != BottomId::NONE
             || data.presence != Presence::Member
@@ -134,6 +141,7 @@ impl Evaluator {
         {
             return Ok(());
         }
+
         let own = (tag.is_some() && !has_value).then_some(field);
         let input = match self.input_of(node)?.or(own) {
             None if !is_scalar => self.input_around(node)?,
@@ -143,10 +151,14 @@ impl Evaluator {
             self.missing.lacking.remove(&node);
             return Ok(());
         };
+
+        // A scalar, or the value of a fork, stays as it is. The input might still have contradicted
+        // it.
         if is_scalar || has_value && field != node {
             self.missing.unchecked.insert(node, input);
             return Ok(());
         }
+
         self.missing.lacking.insert(node, input);
         if has_value {
             let at = spans::of_node(&self.graph, node).unwrap_or(NOWHERE);
@@ -224,6 +236,7 @@ impl Evaluator {
         Ok(None)
     }
 
+    /// The field at `path` below a node, if that field is a missing input.
     fn missing_at(&mut self, mut node: Node, path: &[Label]) -> Run<Option<Node>> {
         for label in path {
             if *label == Label::NONE || label.is_definition() {
@@ -237,6 +250,7 @@ impl Evaluator {
             };
             node = arc;
         }
+
         let data = self.graph.node(node);
         let is_missing = if data.presence == Presence::Required {
             !self.is_unknown_member(data.parent, data.label)
@@ -261,8 +275,8 @@ impl Evaluator {
         }
     }
 
-    /// Whether a missing input decides the test of an evaluated operand against `_|_`. Testing a tag
-    /// itself makes that tag optional instead.
+    /// Whether a missing input decides the test of an evaluated operand against `_|_`. Testing a
+    /// tag itself makes that tag optional instead.
     pub(super) fn tests_missing_input(&mut self, operand: Operand, expr: ExprId) -> Run<bool> {
         let input = match operand {
             _ if !self.missing.is_active => None,
@@ -277,6 +291,8 @@ impl Evaluator {
         Ok(true)
     }
 
+    /// The missing input that would decide a test of a node against `_|_`. If the test is of a tag
+    /// itself, marks that tag as optional and returns `None`.
     fn tested_input(&mut self, node: Node) -> Option<Node> {
         let graph = &self.graph;
         let data = self.graph.node(node);
@@ -288,6 +304,7 @@ impl Evaluator {
             }
             return self.input_behind(data.bottom);
         };
+
         let is_same_field = self.missing.tags.contains_key(&node)
             && (graph.is_definition(input)
                 || data.conjuncts.len() == graph.node(input).conjuncts.len());
@@ -303,7 +320,8 @@ impl Evaluator {
         }
     }
 
-    /// `at` is a place where the input is needed. The error shows the first of these.
+    /// The trace for the values that a missing input makes unknown. The first call records the
+    /// input's error, which shows `at` as the place where the input is needed.
     pub(super) fn trace_of_input(&mut self, input: Node, at: Span) -> TraceId {
         if let Some(trace) = self.missing.traces.get(&input) {
             return *trace;
@@ -317,6 +335,7 @@ impl Evaluator {
         trace
     }
 
+    /// The error that tells the user about a missing input.
     pub(crate) fn describe_input(&mut self, input: Node) -> Diagnostic {
         let tag = self.missing.tags.get(&input);
         if let Some((at, name)) = tag.and_then(|tag| self.missing.unset_tags.get(*tag)) {

@@ -44,6 +44,8 @@ impl Evaluator {
         evaluated
     }
 
+    /// Evaluates an operand that is not a scalar literal. [`Self::eval_open`] has counted the step
+    /// and checked the depth.
     fn eval_inner(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Operand> {
         match self.program.code.expr(expr) {
             Expr::FrameLabel { up } => Ok(self
@@ -62,6 +64,7 @@ impl Evaluator {
                 Reason::Compile,
                 expr,
             ))),
+
             Expr::Interpolation { pieces, bytes } => self.interpolate(expr, pieces, bytes, env, at),
             Expr::Not(operand) | Expr::Negate(operand) | Expr::Plus(operand) => {
                 self.unary(expr, operand, env, at)
@@ -77,6 +80,7 @@ impl Evaluator {
                 other => Ok(other),
             },
             Expr::Open(inner) => self.eval(inner, env, at),
+
             _ => match self.resolve(expr, env, at)? {
                 Target::Node(node, _) => self.value_of(node),
                 Target::Scalar(scalar) => Ok(Operand::Scalar(scalar)),
@@ -103,7 +107,8 @@ impl Evaluator {
         Ok(node)
     }
 
-    /// A concrete scalar needs no record, unless it belongs to one of several variants.
+    /// Records for [`crate::check`] that the running node has read the value of `node`. A concrete
+    /// scalar needs no record, unless it belongs to one of several variants.
     pub(super) fn record_value(&mut self, node: Node) {
         if self.graph.node(node).scalar.is_none() || self.graph.has(node, Flags::FORKED) {
             self.record(node, Seen::Value(Summary::of(&self.graph, node)));
@@ -117,12 +122,14 @@ impl Evaluator {
             self.apply_effects(node);
             self.tracer.read(&self.graph, node);
         }
+
         if self.is_evaluated(node)
             || self.graph.is_composite(node)
             || self.graph.node(node).scalar.is_some()
         {
             self.record_value(node);
         }
+
         let data = self.graph.node(node);
         if data.bottom != BottomId::NONE {
             return Ok(Operand::Bottom(data.bottom));
@@ -143,6 +150,7 @@ impl Evaluator {
             }
             return Ok(Operand::Node(node));
         }
+
         if data.flags.contains(Flags::UNKNOWN) && !self.graph.is_composite(node) {
             return Ok(Operand::Unknown(data.kinds));
         }
@@ -153,11 +161,13 @@ impl Evaluator {
         }
     }
 
+    /// The incomplete error for an operand `expr` whose node is not concrete.
     pub(super) fn not_concrete(&mut self, node: Node, expr: ExprId, at: Node) -> Operand {
         let kinds = self.graph.node(node).kinds;
         Operand::Bottom(self.bottom_at(ErrorCode::Incomplete, at, Reason::NotConcrete(kinds), expr))
     }
 
+    /// Evaluates an interpolation to a string, or to bytes if `bytes` is set.
     fn interpolate(
         &mut self,
         expr: ExprId,
@@ -171,6 +181,9 @@ impl Evaluator {
         let mut unknown = false;
         let mut bottom = None;
         let mut stop = None;
+
+        // All pieces are evaluated even if one has to wait, so that their questions are raised at
+        // once.
         for index in 0..pieces.count {
             let piece = self.program.code.operand(pieces, index);
             match self.eval_as(printable, piece, env, at) {
@@ -192,6 +205,7 @@ impl Evaluator {
                         bottom = errors::worse(&self.graph, bottom, other);
                     }
                 }
+
                 Ok(Operand::Scalar(scalar)) => {
                     self.budget.check_size(
                         &self.graph,
@@ -235,6 +249,8 @@ impl Evaluator {
                 }
             }
         }
+
+        // A wait takes precedence over an error, and an error over an unknown.
         if let Some(stop) = stop {
             return Err(stop);
         }
@@ -248,6 +264,7 @@ impl Evaluator {
                 Kinds::STRING
             }));
         }
+
         self.budget.reserve(&self.graph, out.len(), at, expr)?;
         Ok(Operand::Scalar(if bytes {
             self.graph.scalars.bytes_scalar(Arc::from(out))
@@ -258,11 +275,13 @@ impl Evaluator {
         }))
     }
 
-    /// Slices of lists, strings and bytes.
+    /// Evaluates `base[low:high]` for a list, a string or bytes.
     fn slice(&mut self, expr: ExprId, operands: Operands, env: FrameId, at: Node) -> Run<Operand> {
         let base = self.program.code.operand(operands, 0);
         let sliceable = Kinds::LIST | Kinds::STRING | Kinds::BYTES;
         let base = self.eval_as(sliceable, base, env, at)?;
+
+        // An end that is left out has been lowered to `Expr::Bad`.
         let mut ends = [None, None];
         for (index, end) in ends.iter_mut().enumerate() {
             let operand = self.program.code.operand(operands, index as u32 + 1);
@@ -288,6 +307,7 @@ impl Evaluator {
                 }
             };
         }
+
         let length = match base {
             Operand::Unknown(kinds) => return Ok(Operand::Unknown(kinds)),
             Operand::Bottom(bottom) => return Ok(Operand::Bottom(bottom)),
@@ -311,6 +331,7 @@ impl Evaluator {
                 )));
             }
         };
+
         let low = ends[0].unwrap_or(0);
         let high = ends[1].unwrap_or(length as i64);
         let range = match (usize::try_from(low), usize::try_from(high)) {
@@ -327,6 +348,7 @@ impl Evaluator {
                 )));
             }
         };
+
         match base {
             Operand::Scalar(Scalar::Bytes(bytes)) => {
                 let part: Arc<[u8]> =

@@ -13,6 +13,7 @@ use crate::schedule::pending;
 use crate::{Kinds, Node, Number};
 
 impl Evaluator {
+    /// Evaluates `!operand`, `-operand` or `+operand`. `expr` is the whole expression.
     pub(super) fn unary(
         &mut self,
         expr: ExprId,
@@ -26,6 +27,7 @@ impl Evaluator {
         } else {
             Kinds::NUMBER
         };
+
         let scalar = match self.eval_as(wanted, operand, env, at)? {
             Operand::Scalar(scalar) => scalar,
             Operand::Unknown(kinds) => return Ok(Operand::Unknown(kinds)),
@@ -46,6 +48,7 @@ impl Evaluator {
                 )));
             }
         };
+
         Ok(match (kind, scalar) {
             (Expr::Not(_), Scalar::Bool(value)) => Operand::Scalar(Scalar::Bool(!value)),
             (Expr::Negate(_), scalar) if self.graph.scalars.number_of(scalar).is_some() => {
@@ -69,6 +72,7 @@ impl Evaluator {
         })
     }
 
+    /// Evaluates `left operator right`. `expr` is the whole expression, for the position of errors.
     pub(super) fn binary(
         &mut self,
         expr: ExprId,
@@ -87,6 +91,7 @@ impl Evaluator {
                 return self.compare_bottom(right, operator, env, at);
             }
         }
+
         let a = self.eval(left, env, at);
         if let Ok(Operand::Scalar(Scalar::Bool(value))) = a
             && (self.graph.checks_given_data
@@ -103,8 +108,13 @@ impl Evaluator {
         {
             return Ok(Operand::Bottom(bottom));
         }
+
+        // The right operand is evaluated even if the left one has to wait, so that both raise their
+        // questions.
         let b = self.eval(right, env, at)?;
         let a = a?;
+
+        // A final error takes precedence over an incomplete one, and any error over an unknown.
         match (a, b) {
             (Operand::Bottom(bottom), _) if self.graph.code_of(bottom).is_final() => {
                 return Ok(Operand::Bottom(bottom));
@@ -128,6 +138,7 @@ impl Evaluator {
             }
             _ => {}
         }
+
         match (a, b) {
             (Operand::Scalar(a), Operand::Scalar(b)) => {
                 let operation = ScalarOperation {
@@ -163,6 +174,7 @@ impl Evaluator {
         is(a, Kinds::STRUCT) || is(b, Kinds::STRUCT) || (is(a, Kinds::LIST) && is(b, Kinds::LIST))
     }
 
+    /// The error for operands whose kinds do not suit the operator.
     fn invalid_operands(
         &mut self,
         expr: ExprId,
@@ -209,6 +221,8 @@ impl Evaluator {
         Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr))
     }
 
+    /// Applies an operator where an operand is a struct, a list or not concrete. Only `==` and `!=`
+    /// can have a result. Each operand comes with its expression.
     fn binary_nodes(
         &mut self,
         expr: ExprId,
@@ -220,6 +234,7 @@ impl Evaluator {
         let composite = |evaluated: Operand| matches!(evaluated, Operand::Node(node) if self.graph.is_composite(node));
         let concrete =
             |evaluated: Operand| matches!(evaluated, Operand::Scalar(_)) || composite(evaluated);
+
         if matches!(operator, Operator::Equal | Operator::NotEqual) && concrete(a) && concrete(b) {
             let equal = match (a, b) {
                 (Operand::Node(_), Operand::Node(_))
@@ -244,6 +259,7 @@ impl Evaluator {
                 equal == (operator == Operator::Equal),
             )));
         }
+
         // An operand that is not concrete makes the result incomplete, whatever its kinds are.
         for (evaluated, operand) in [(a, left), (b, right)] {
             let Operand::Node(node) = evaluated else {
@@ -260,7 +276,7 @@ impl Evaluator {
         Ok(self.invalid_operands(expr, operator, a, b, at))
     }
 
-    /// `x == _|_` and `x != _|_`: whether x is an error.
+    /// Evaluates `operand == _|_` or `operand != _|_`, which test whether the operand is an error.
     fn compare_bottom(
         &mut self,
         operand: ExprId,
@@ -291,6 +307,8 @@ impl Evaluator {
                 evaluated => evaluated,
             },
         };
+
+        // A missing input, or a member whose code is incomplete, must not pass for an absent value.
         let is_error = match evaluated {
             Operand::Node(node) => self.is_error(node)?,
             other => other,
@@ -303,6 +321,7 @@ impl Evaluator {
         {
             return Ok(refusal);
         }
+
         let is_error = match is_error {
             Operand::Bottom(bottom) if pending::may_change(&self.graph, bottom) => {
                 if !pending::may_assume_absent(&self.graph, bottom, operator, at) {
@@ -341,8 +360,9 @@ impl Evaluator {
         self.has_final_error(node)
     }
 
-    /// A node as an operand of `== _|_`: an error if it or a field has one, or if it is a scalar
-    /// that is not concrete.
+    /// Judges a node as the operand of `== _|_`. Returns `Operand::Bottom` if the node or a field
+    /// has an error, or if it is a scalar that is not concrete. The id in it may be
+    /// `BottomId::NONE`. Returns an unknown if an answer decides the test.
     fn is_error(&mut self, node: Node) -> Run<Operand> {
         let node = match self.read_answered(node) {
             Err(Stop::Wait(wait))
@@ -358,8 +378,9 @@ impl Evaluator {
             }
             result => result?,
         };
-        // In `x & "a"`, the scalar is there before the value that it may conflict with. A mere name for a
-        // field need not wait, unless an answer can still arrive.
+
+        // In `x & "a"`, the scalar is there before the value that it may conflict with. A mere name
+        // for a field need not wait, unless an answer can still arrive.
         let data = self.graph.node(node);
         let is_name =
             matches!(data.conjuncts[..], [only] if self.program.code.is_reference(only.expr));
@@ -372,6 +393,7 @@ impl Evaluator {
         if !self.graph.has_structure(node) {
             self.record_value(node);
         }
+
         let data = self.graph.node(node);
         if data.bottom != BottomId::NONE {
             return Ok(Operand::Bottom(data.bottom));
@@ -383,6 +405,7 @@ impl Evaluator {
             }
             _ => {}
         }
+
         let composite = data.kinds.intersects(Kinds::STRUCT | Kinds::LIST);
         if data.phase != Phase::Settled
             && data.scalar.is_none()
@@ -397,6 +420,7 @@ impl Evaluator {
                 Operand::Bottom(BottomId::NONE)
             });
         }
+
         if data.flags.contains(Flags::UNKNOWN) && data.scalar.is_none() {
             return Ok(if self.is_sure_to_exist(node)? {
                 self.unless_undecided(node)
@@ -404,6 +428,7 @@ impl Evaluator {
                 Operand::Unknown(self.graph.kinds(node))
             });
         }
+
         if composite && !data.arcs.is_empty() && !data.flags.contains(Flags::ON_STACK) {
             let mut parts = OneOfMany::default();
             if self.look_for_errors(node, false, &mut parts)? {
@@ -413,6 +438,7 @@ impl Evaluator {
             self.record(node, Seen::Valid);
             return Ok(self.unless_undecided(node));
         }
+
         let decided = data.scalar.is_some()
             || composite
             || data
@@ -431,7 +457,8 @@ impl Evaluator {
         })
     }
 
-    /// An operand that has no error, or an unknown if one may still be found.
+    /// Returns a node without errors as an operand, or an unknown if a check in it is still
+    /// undecided.
     fn unless_undecided(&mut self, node: Node) -> Operand {
         // A field of the data exists whatever the rules for it say, and those are reported there.
         let is_trial = self.graph.checks_given_data && self.graph.has(node, Flags::BINDING)

@@ -17,7 +17,7 @@ use crate::schedule::pending;
 use crate::{Kinds, Node};
 
 impl Evaluator {
-    /// Unifies a pattern; one that must be computed becomes a task.
+    /// Adds a pattern constraint to a node. A pattern that must be computed becomes a task.
     pub(super) fn unify_pattern(
         &mut self,
         node: Node,
@@ -40,6 +40,7 @@ impl Evaluator {
             },
             _ => None,
         };
+
         let Some(matcher) = matcher else {
             self.graph.push_task(
                 node,
@@ -63,6 +64,7 @@ impl Evaluator {
         )
     }
 
+    /// Evaluates the expression in the brackets of a pattern, and adds the pattern to a node.
     pub(super) fn unify_computed_pattern(
         &mut self,
         node: Node,
@@ -79,6 +81,7 @@ impl Evaluator {
             self.graph.fail(node, bottom);
             return Ok(());
         }
+
         if self.graph.finality.tracks_skipped_code && self.graph.has(target, Flags::UNKNOWN) {
             self.tracer.read(&self.graph, target);
             self.skip_task(
@@ -97,6 +100,7 @@ impl Evaluator {
                 framed: false,
             };
         }
+
         self.add_pattern(
             node,
             Pattern {
@@ -108,6 +112,7 @@ impl Evaluator {
         )
     }
 
+    /// Adds a pattern to a node unless it is there already, and applies it to the existing fields.
     fn add_pattern(&mut self, node: Node, pattern: Pattern) -> Run<()> {
         let state = self.graph.state_mut(node);
         let same = |other: &Pattern| {
@@ -116,6 +121,7 @@ impl Evaluator {
         if state.patterns.iter().any(same) {
             return Ok(());
         }
+
         state::push_lean(&mut state.patterns, pattern.clone());
         self.graph.timeline.note(node, subject(&pattern));
         for at in 0..self.graph.node(node).arcs.len() {
@@ -163,6 +169,7 @@ impl Evaluator {
                 Matcher::Text(_) | Matcher::Regex(..) => false,
             };
         }
+
         let text = label.text();
         match matcher {
             Matcher::Kinds(kinds) => kinds.intersects(Kinds::STRING),
@@ -187,6 +194,7 @@ impl Evaluator {
         if let Some(own) = data.scalar {
             return self.graph.scalars.same(own, scalar);
         }
+
         let Some(state) = self.graph.state(node) else {
             return true;
         };
@@ -220,6 +228,7 @@ impl Evaluator {
         {
             return false;
         }
+
         let evidence = self.evidence_for(node, label);
         match self
             .graph
@@ -270,6 +279,7 @@ impl Evaluator {
         if !closedness::is_restricted(&self.graph, label) {
             return true;
         }
+
         let evidence = self.evidence_for(node, label);
         let requirements = self
             .graph
@@ -300,6 +310,7 @@ impl Evaluator {
                 evidence.push(self.graph.info(info).occurrence);
             }
         }
+
         if let Some(arc) = self.graph.find_arc(node, label) {
             let conjuncts = self.graph.node(arc).conjuncts.clone();
             evidence.extend(
@@ -308,6 +319,7 @@ impl Evaluator {
                     .map(|conjunct| self.graph.info(conjunct.info).occurrence),
             );
         }
+
         if label.is_regular() {
             for at in 0..self
                 .graph
@@ -340,6 +352,7 @@ impl Evaluator {
         if self.graph.has(closed, Flags::EMBEDS) && self.graph.node(closed).structs.is_empty() {
             return false;
         }
+
         let mut labels = Vec::new();
         for arc in &self.graph.node(node).arcs {
             let data = self.graph.node(*arc);
@@ -357,12 +370,14 @@ impl Evaluator {
                 labels.push(data.label);
             }
         }
+
         labels.into_iter().any(|label| {
             !self.allows(closed, label) && !pending::may_allow(&self.graph, closed, label)
         })
     }
 }
 
+/// The identity of a pattern in the timeline.
 fn subject(pattern: &Pattern) -> Subject {
     Subject::Constraint(Conjunct {
         expr: pattern.slot.value,

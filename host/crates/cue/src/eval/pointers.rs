@@ -21,6 +21,8 @@ impl Evaluator {
         Ok(())
     }
 
+    /// Records the place that one conjunct of a `@reference()` element names. Braces and `...` are
+    /// looked through, a type is ignored, and anything else is unified as usual.
     fn point_at(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
         if !conjunct.expr.is_expression() {
             return self.unify(node, conjunct);
@@ -35,6 +37,7 @@ impl Evaluator {
             }
             return Ok(());
         }
+
         if let Expr::Struct(literal) = self.program.code.expr(conjunct.expr) {
             let program = Arc::clone(&self.program);
             let declarations = program.code.declarations(StructId(literal));
@@ -50,6 +53,7 @@ impl Evaluator {
                 );
             }
         }
+
         match self.program.code.expr(conjunct.expr) {
             Expr::Kind(_) => Ok(()),
             Expr::Open(expr) => self.point_at(node, Conjunct { expr, ..conjunct }),
@@ -66,6 +70,7 @@ impl Evaluator {
             root = base;
             labels.push((base, label));
         }
+
         // From the left, up to the first selection that starts inside an attribute.
         while let Some((base, _)) = labels.last().copied() {
             if let Target::Node(whole, _) = self.resolve(base, env, at)?

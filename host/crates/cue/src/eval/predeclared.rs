@@ -12,6 +12,8 @@ use crate::rules::errors;
 use crate::{IntegerDivision, Kinds, Node};
 
 impl Evaluator {
+    /// Evaluates a call of `len`. After a struct has been counted, no regular field may be added to
+    /// it.
     pub(super) fn len(
         &mut self,
         expr: ExprId,
@@ -22,6 +24,7 @@ impl Evaluator {
         if let Some(bottom) = self.argument_count(expr, operands, &"len", 1, 1, at) {
             return Ok(Operand::Bottom(bottom));
         }
+
         let operand = self.program.code.operand(operands, 1);
         let count = match self.argument(
             Kinds::STRING | Kinds::BYTES | Kinds::LIST | Kinds::STRUCT,
@@ -39,6 +42,7 @@ impl Evaluator {
                 if self.graph.has(node, Flags::OPEN_ENDED) {
                     return Ok(Operand::Unknown(Kinds::INT));
                 }
+
                 let bottom = if self.graph.node(node).bottom != BottomId::NONE {
                     self.graph.node(node).bottom
                 } else {
@@ -47,6 +51,7 @@ impl Evaluator {
                 if bottom != BottomId::NONE {
                     return Ok(Operand::Bottom(bottom));
                 }
+
                 if self.graph.node(node).kinds == Kinds::LIST {
                     self.graph.list_length(node) as usize
                 } else {
@@ -62,6 +67,7 @@ impl Evaluator {
                         .count()
                 }
             }
+
             Operand::Node(node)
                 if self
                     .graph
@@ -77,6 +83,7 @@ impl Evaluator {
                     expr,
                 )));
             }
+
             other => {
                 let text = match other {
                     Operand::Scalar(scalar) => self.graph.scalars.display(scalar),
@@ -97,6 +104,7 @@ impl Evaluator {
         Ok(Operand::Scalar(Scalar::Int(count as i64)))
     }
 
+    /// Evaluates a call of `div`, `mod`, `quo` or `rem`.
     pub(super) fn divide(
         &mut self,
         division: IntegerDivision,
@@ -108,6 +116,7 @@ impl Evaluator {
         if let Some(bottom) = self.argument_count(expr, operands, &"integer division", 2, 2, at) {
             return Ok(Operand::Bottom(bottom));
         }
+
         let a = self.argument(Kinds::INT, self.program.code.operand(operands, 1), env, at)?;
         let b = self.argument(Kinds::INT, self.program.code.operand(operands, 2), env, at)?;
         let mut numbers = SmallVec::<[_; 2]>::new();
@@ -139,6 +148,8 @@ impl Evaluator {
                 }
             }
         }
+
+        // An unknown operand has added no number.
         let result = match numbers.as_slice() {
             [a, b] => division.apply(a, b),
             _ => return Ok(Operand::Unknown(Kinds::INT)),
@@ -154,6 +165,8 @@ impl Evaluator {
         })
     }
 
+    /// Unifies a node with a call of a predeclared function that yields a constraint: `close`,
+    /// `__closeAll`, `error`, `and`, `or`, `matchN` or `matchIf`.
     pub(super) fn unify_predeclared(
         &mut self,
         node: Node,
@@ -166,6 +179,8 @@ impl Evaluator {
             Core::MatchIf => 3,
             _ => 1,
         };
+
+        // With one more argument, a matcher checks that argument instead of the node.
         let has_value_argument =
             matches!(core, Core::MatchN | Core::MatchIf) && operands.count == count + 2;
         if !has_value_argument
@@ -175,6 +190,7 @@ impl Evaluator {
             self.graph.fail(node, bottom);
             return Ok(());
         }
+
         let argument = self.program.code.operand(operands, 1);
         match core {
             Core::Close => {
@@ -211,6 +227,7 @@ impl Evaluator {
         }
     }
 
+    /// Unifies a conjunct inside a new occurrence that closes it in the given way.
     fn unify_closed(&mut self, node: Node, conjunct: Conjunct, closing: Closing) -> Run<()> {
         let data = self.graph.info(conjunct.info);
         let occurrence = self.graph.occurrences.push(data.occurrence, false, closing);
@@ -218,6 +235,8 @@ impl Evaluator {
         self.unify(node, Conjunct { info, ..conjunct })
     }
 
+    /// Unifies a node with `and(argument)` or `or(argument)`: the conjunction or the disjunction of
+    /// the elements of a list.
     fn unify_and_or(
         &mut self,
         node: Node,
@@ -229,6 +248,7 @@ impl Evaluator {
             self.tracer.add_read(read);
             return self.unify(node, Conjunct { expr, ..conjunct });
         }
+
         let list = match self.argument(Kinds::LIST, argument, conjunct.env, node)? {
             Operand::Node(list) => list,
             Operand::Unknown(_) => {
@@ -241,6 +261,7 @@ impl Evaluator {
                 return Ok(());
             }
         };
+
         self.ensure_arcs(list)?;
         let list = self.graph.deref(list);
         if self.graph.node(list).kinds != Kinds::LIST {
@@ -268,6 +289,7 @@ impl Evaluator {
             }
             return Ok(());
         }
+
         let branches: Vec<ExprId> = elements
             .into_iter()
             .map(|element| self.graph.push_datum(Datum::Node(element)))
@@ -293,6 +315,8 @@ impl Evaluator {
                 let expr = self
                     .graph
                     .push_datum(Datum::Or(conjunct.expr, branches.into()));
+
+                // Only a list that can no longer change gives a disjunction that may be reused.
                 if self.graph.node(list).phase == Phase::Settled
                     && !self.graph.has(list, Flags::FORKED)
                 {

@@ -17,6 +17,8 @@ pub(crate) struct Probe<T> {
 }
 
 impl Evaluator {
+    /// Runs `evaluate` and collects what it reads. If it would have to wait, the probe has no
+    /// result.
     fn probe<T>(&mut self, evaluate: impl FnOnce(&mut Self) -> Run<T>) -> Run<Probe<T>> {
         let outer = self.tracer.begin_reads();
         let outcome = evaluate(self);

@@ -48,6 +48,7 @@ impl Evaluator {
         self.recheck.replays.clear();
         self.recheck.waiting.clear();
         self.check_reads(self.log.all())?;
+
         // A replay can need values that nothing else has asked for.
         let mut awaited = Set::default();
         while !self.recheck.waiting.is_empty() && !self.questions.any_open() {
@@ -56,6 +57,8 @@ impl Evaluator {
             awaited.extend(waiting.keys().copied());
             let mut positions: Vec<_> = waiting.into_values().flatten().collect();
             positions.sort_unstable();
+
+            // If no wait is new, another run would get no further.
             if awaited.len() == before {
                 let first = positions.into_iter().find_map(|at| self.outdated(at));
                 return first.map_or(Ok(()), |one| Err(self.order_error(one, ReadVerdict::Wrong)));
@@ -80,6 +83,8 @@ impl Evaluator {
         self.check_reads(positions)
     }
 
+    /// Judges the reads at these positions of the log, and returns the error of the first that
+    /// makes the result wrong. A read whose replay has to wait is kept for later.
     fn check_reads(
         &mut self,
         positions: impl IntoIterator<Item = usize>,
@@ -89,6 +94,7 @@ impl Evaluator {
             let Some(outdated) = self.outdated(position) else {
                 continue;
             };
+
             let outer = self.tracer.begin_reads();
             let verdict = self.judge_read(outdated);
             self.tracer.end_reads(outer);
@@ -104,6 +110,7 @@ impl Evaluator {
         Ok(())
     }
 
+    /// The read at a position of the log, if what it saw has changed since.
     #[inline]
     fn outdated(&self, position: usize) -> Option<OutdatedRead> {
         let read = self.log.read(position);
@@ -117,11 +124,13 @@ impl Evaluator {
         Some(OutdatedRead { read, changed })
     }
 
+    /// Decides whether an outdated read matters to the result.
     fn judge_read(&mut self, outdated: OutdatedRead) -> Run<ReadVerdict> {
         let Read { node, seen, origin } = outdated.read;
         match (seen, origin.code) {
             (Seen::Body(_) | Seen::Valid, _) => Ok(ReadVerdict::Wrong),
-            // A list that goes through its own elements, or a branch that selects from its own struct.
+            // A list that goes through its own elements, or a branch that selects from its own
+            // struct.
             (Seen::Value(_) | Seen::Absent(_), Some(TaskCode::Expr(_)))
                 if origin.reader == node =>
             {
@@ -131,8 +140,9 @@ impl Evaluator {
         }
     }
 
-    /// Judges code that has used an outdated value. If that code is in an operand or a `let`, it is
-    /// enough that the users of that are unaffected. `lets` has those that were followed so far.
+    /// Judges the code `user`, which has used an outdated value. If that code is in an operand or a
+    /// `let`, it is enough that the users of the operand or `let` are unaffected. `lets` has the
+    /// verdicts on the `let`s that were followed so far.
     fn judge_user(
         &mut self,
         outdated: OutdatedRead,
@@ -157,6 +167,8 @@ impl Evaluator {
         Ok(best)
     }
 
+    /// Judges all users of the `let` `binding`, in which `reader` has used an outdated value.
+    /// Returns the worst verdict.
     fn judge_let(
         &mut self,
         outdated: OutdatedRead,
@@ -171,6 +183,8 @@ impl Evaluator {
         if let Some(known) = lets.get(&binding) {
             return Ok(*known);
         }
+
+        // The provisional verdict ends the recursion if the `let` is reached again.
         lets.insert(binding, ReadVerdict::Wrong);
         let mut worst = ReadVerdict::Harmless;
         for user in users {
@@ -186,7 +200,9 @@ impl Evaluator {
         Ok(worst)
     }
 
-    /// A `let` around a comprehension serves all its iterations, so its reads are not `direct`.
+    /// Judges a clause that has used an outdated value, by replaying its comprehension. Any other
+    /// code is wrong. `is_direct` is false for a read through a `let`, which serves all iterations
+    /// of the comprehension.
     fn judge_clause(
         &mut self,
         outdated: OutdatedRead,
@@ -196,6 +212,7 @@ impl Evaluator {
         let (Some(TaskCode::Comprehension(id)), node) = (clause.code, clause.reader) else {
             return Ok(ReadVerdict::Wrong);
         };
+
         let rule = self
             .log
             .iterations
@@ -206,6 +223,7 @@ impl Evaluator {
             _ if self.is_changed_by(outdated, id, None) => return Ok(ReadVerdict::Harmless),
             _ => return Ok(ReadVerdict::Wrong),
         };
+
         self.replay_once(rule)?;
         let frame = if is_direct { clause.frame } else { rule.env };
         let is_harmless = match self.recheck.replays.get(&rule) {
@@ -228,6 +246,8 @@ impl Evaluator {
         })
     }
 
+    /// Replays a comprehension, unless its outcome is stored or it has already had to wait during
+    /// this check.
     fn replay_once(&mut self, rule: Rule) -> Run<()> {
         if let Some(wait) = self.recheck.blocked.get(&rule) {
             return Err(Stop::Wait(*wait));
@@ -262,6 +282,7 @@ impl Evaluator {
         self.graph.has(node, Flags::UNKNOWN) && self.graph.node(node).scalar.is_none()
     }
 
+    /// The error for an outdated read that makes the result wrong.
     fn order_error(&self, outdated: OutdatedRead, verdict: ReadVerdict) -> Diagnostic {
         let OutdatedRead { read, changed } = outdated;
         let effect = self.effects.of(changed).first();
@@ -271,6 +292,7 @@ impl Evaluator {
             _ => None,
         };
         let mut error = read.error(&self.graph, changed, skipped);
+
         if matches!(verdict, ReadVerdict::OtherIterations(id) if self.is_changed_by(outdated, id, None))
         {
             let help = if matches!(read.seen, Seen::Value(Summary::Members(_))) {

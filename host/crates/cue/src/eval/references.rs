@@ -16,7 +16,8 @@ use crate::schedule::sealing;
 use crate::{Kinds, Node};
 
 impl Evaluator {
-    /// Unifies a node with the conjuncts of a reference's target.
+    /// Unifies a node with the conjuncts of a reference's target. `definition` says whether the
+    /// path to the target names a definition, which closes the node.
     pub(super) fn unify_reference(
         &mut self,
         node: Node,
@@ -36,6 +37,7 @@ impl Evaluator {
                 self.graph.info(conjunct.info).via,
             );
         }
+
         // Only a task can wait for the result, and data is unified without one.
         if !conjunct.expr.is_datum()
             && let Some(result) = self.result_of_call(target)?
@@ -53,15 +55,19 @@ impl Evaluator {
                 }
             };
         }
+
         if !conjunct.expr.is_datum() && self.awaits_value(target)? {
             return Err(Stop::Wait(Wait::Sealed(target)));
         }
+
         let info = self.graph.info(conjunct.info);
         let mut info =
             match cycles::detect(&mut self.graph, &self.tracer, node, target, conjunct, info) {
                 CycleVerdict::Unify(info) => info,
                 CycleVerdict::Same | CycleVerdict::Postponed => return Ok(()),
             };
+
+        // Work out the occurrence that the copied conjuncts belong to, for closedness.
         info.occurrence =
             embedding::of_reference(&mut self.graph, node, target, conjunct, info.occurrence);
         if embedding::is_opened(&self.graph, conjunct) {
@@ -74,6 +80,7 @@ impl Evaluator {
             info.occurrence =
                 embedding::definition_occurrence(&mut self.graph, info.occurrence, target, node);
         }
+
         let walked = !self.graph.has(target, Flags::TEMPLATE);
         if walked {
             info.via = target;
@@ -83,6 +90,8 @@ impl Evaluator {
         references::note_origin(&mut self.graph, node, target, conjunct);
         let mut occurrences = Vec::new();
         self.effects.inherit(&mut self.graph, node, target);
+
+        // A target that can still get conjuncts has to pass them on later.
         let subscribes = !sealing::is_sealed(&self.graph, target) || self.graph.is_released(target);
         let timeline = &mut self.graph.timeline;
         let reference = if subscribes || timeline.is_active {
@@ -99,6 +108,7 @@ impl Evaluator {
         {
             occurrences = embedding::copy_occurrences(&mut self.graph, target, info.occurrence);
         }
+
         let mut index = 0;
         while let Some(other) = self.graph.node(target).conjuncts.get(index).copied() {
             if self.is_early_answer(target, other, reference) {
@@ -119,6 +129,7 @@ impl Evaluator {
             )?;
             index += 1;
         }
+
         let copied = if subscribes { usize::MAX } else { index };
         self.log.record(node, target, Seen::Conjuncts(copied));
         for info in self
@@ -134,8 +145,9 @@ impl Evaluator {
         Ok(())
     }
 
-    /// Whether a field has no value yet, and an answer may give it one. A reference to it is followed
-    /// later, because the field may also get a mark, or be replaced with the struct around it.
+    /// Whether a field has no value yet, and an answer may give it one. A reference to it is
+    /// followed later, because the field may also get a mark, or be replaced with the struct around
+    /// it.
     fn awaits_value(&mut self, target: Node) -> Run<bool> {
         if !self.questions.any_open()
             || self.graph.has(target, Flags::TEMPLATE)
@@ -155,6 +167,7 @@ impl Evaluator {
         if !self.tracer.is_active() {
             return Ok(None);
         }
+
         let [only] = self.graph.node(target).conjuncts.as_slice() else {
             return Ok(None);
         };
@@ -168,11 +181,13 @@ impl Evaluator {
         {
             return Ok(None);
         }
+
         match self.ensure(target) {
             Ok(()) => {}
             Err(Stop::Wait(_)) if !self.expects_answers() => return Ok(None),
             Err(stop) => return Err(stop),
         }
+
         let data = self.graph.node(target);
         if data.phase != Phase::Settled || data.forward != NO_NODE || data.bottom != BottomId::NONE
         {
@@ -202,6 +217,9 @@ impl Evaluator {
         self.derive_info(info, arc, parent, declared)
     }
 
+    /// The slow path of [`Self::child_info`]. If the literal was copied from another struct, `via`
+    /// moves on to the field of the same name there. A field of a hosted template becomes askable
+    /// if it is `declared` as present.
     #[inline(never)]
     fn derive_info(&mut self, info: InfoId, arc: Node, parent: Node, declared: bool) -> InfoId {
         let data = self.graph.info(info);
@@ -234,6 +252,7 @@ impl Evaluator {
                     .unwrap_or(NO_NODE);
             }
         }
+
         if self.graph.node(arc).label.is_definition() {
             child.hosted = Hosted::No;
             child.owner = NO_NODE;
@@ -244,6 +263,7 @@ impl Evaluator {
                 Hosted::Inside
             };
         }
+
         if child == data {
             info
         } else {

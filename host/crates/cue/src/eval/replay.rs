@@ -1,5 +1,5 @@
-//! Runs the clauses of a comprehension again on the final values, and looks for the body of each new
-//! iteration in the result. Nothing is added to the result.
+//! Runs the clauses of a comprehension again on the final values, and looks for the body of each
+//! new iteration in the result. Nothing is added to the result.
 
 use std::sync::Arc;
 
@@ -19,7 +19,8 @@ pub(super) enum ReplayOutcome {
     Incomplete,
 }
 
-/// What has become of the original iterations. Each is represented by the frames of all its clauses.
+/// What has become of the original iterations. Each is represented by the frames of all its
+/// clauses.
 #[derive(Default)]
 pub(super) struct IterationChanges {
     /// Those that have declared something, and would not run again.
@@ -42,6 +43,7 @@ struct CandidateIteration {
     stop: Option<Operand>,
 }
 
+/// One replay of a comprehension on the final values.
 pub(super) struct Replay<'e> {
     eval: &'e mut Evaluator,
     waits: OneOfMany,
@@ -52,6 +54,8 @@ pub(super) struct Replay<'e> {
 }
 
 impl<'e> Replay<'e> {
+    /// Replays a comprehension. A result that seems complete counts only if no part of the replay
+    /// had to wait.
     pub fn run(eval: &'e mut Evaluator, rule: Rule) -> Run<ReplayOutcome> {
         let mut replay = Self {
             eval,
@@ -65,6 +69,8 @@ impl<'e> Replay<'e> {
         }
     }
 
+    /// Compares the iterations that a comprehension has on the final values with those that it has
+    /// run.
     fn compare(&mut self, rule: Rule) -> Run<ReplayOutcome> {
         let program = Arc::clone(&self.eval.program);
         let Some(code) = program.code.comprehension(rule.id) else {
@@ -77,6 +83,9 @@ impl<'e> Replay<'e> {
             let keys = iteration_keys(&self.eval.graph, iteration.0, rule.env);
             by_keys.entry(keys).or_default().push(*iteration);
         }
+
+        // Each new iteration must either have run before with the same variables, or add nothing to
+        // the result.
         let mut changes = Box::<IterationChanges>::default();
         let mut kept = Set::default();
         let candidates = self.candidates(rule.node, rule.id, env)?;
@@ -106,6 +115,8 @@ impl<'e> Replay<'e> {
                 return Ok(ReplayOutcome::Incomplete);
             }
         }
+
+        // An old iteration that would not run again matters only if it has declared something.
         changes.has_lost_fallback =
             old.is_empty() && code.fallback.is_some() && !candidates.is_empty();
         self.expects_nothing = true;
@@ -130,7 +141,8 @@ impl<'e> Replay<'e> {
         Ok(ReplayOutcome::Complete(changes))
     }
 
-    /// Operands and `let`s are cached by frame, so in a copy they are evaluated again.
+    /// Copies an environment. Operands and `let`s are cached by frame, so in the copy they are
+    /// evaluated again.
     fn copy_of(&mut self, env: FrameId) -> FrameId {
         let graph = &mut self.eval.graph;
         let copies = &mut self.eval.recheck.frames;
@@ -165,6 +177,7 @@ impl<'e> Replay<'e> {
             is_certain: true,
             stop: None,
         };
+
         let mut open = vec![first];
         let mut stopped = Vec::new();
         for clause in program
@@ -198,7 +211,8 @@ impl<'e> Replay<'e> {
         Ok(open)
     }
 
-    /// Loops over a struct that may get more fields. Returns whether the source is one.
+    /// If `source` is a struct that may get more fields, appends a frame for each field that it has
+    /// so far to `next`. Returns whether the source is a struct.
     fn add_known_fields(
         &mut self,
         node: Node,
@@ -231,6 +245,7 @@ impl<'e> Replay<'e> {
             if graph.deref(old) == graph.deref(new) || attributes::is_only_declared(graph, old) {
                 continue;
             }
+
             let old = self.settled(old)?;
             let new = self.settled(new)?;
             let graph = &self.eval.graph;
@@ -240,6 +255,7 @@ impl<'e> Replay<'e> {
                 _ if graph.node(old).bottom != BottomId::NONE => continue,
                 _ => {}
             }
+
             for arc in graph.data_arcs(old) {
                 let Some(other) = graph.field(new, graph.node(arc).label) else {
                     return Ok(false);
@@ -268,6 +284,8 @@ impl<'e> Replay<'e> {
         }
     }
 
+    /// Whether the result already has what the body of an iteration would add. An iteration that
+    /// has to wait counts as agreeing for now.
     fn has_iteration(&mut self, node: Node, body: ExprId, one: CandidateIteration) -> Run<bool> {
         if !one.is_certain && !self.eval.recheck.refuses_unknowns {
             return Ok(true);
@@ -308,6 +326,8 @@ impl<'e> Replay<'e> {
         })
     }
 
+    /// Whether a node already has every conjunct of a reference's target. A reference that leads
+    /// back to itself adds nothing.
     fn has_target(&mut self, node: Node, target: Node) -> Run<bool> {
         let target = self.eval.graph.deref(target);
         if !self.following.insert((node, target)) {
@@ -319,6 +339,7 @@ impl<'e> Replay<'e> {
         result
     }
 
+    /// Whether a node already has everything that a struct literal declares.
     fn has_literal(&mut self, node: Node, literal: StructId, env: FrameId) -> Run<bool> {
         let program = Arc::clone(&self.eval.program);
         let declarations = program.code.declarations(literal);
@@ -335,11 +356,13 @@ impl<'e> Replay<'e> {
                 Summary::Members(_) | Summary::Unknown
             ));
         }
+
         let env = self.eval.graph.alias_frame(env, node, Label::NONE);
         try_all(declarations, |declared| match *declared {
             Declared::Field(ref field) => {
                 self.has_field(node, field.label, field.presence, field.slot, env)
             }
+
             Declared::Dynamic {
                 label,
                 presence,
@@ -351,6 +374,7 @@ impl<'e> Replay<'e> {
                 }
                 stop => Ok(self.tolerates(node, stop)),
             },
+
             Declared::Pattern { pattern, slot } => {
                 let pattern = self.eval.inline_node(pattern, env, node);
                 self.eval.ensure(pattern)?;
@@ -362,6 +386,7 @@ impl<'e> Replay<'e> {
                         || self.has_field(node, label, Presence::Optional, slot, env)?)
                 })
             }
+
             Declared::Embedding(value) => self.already_has(node, value, env),
             Declared::Comprehension(id) => {
                 let Some(code) = program.code.comprehension(ComprehensionId(id)) else {
@@ -378,6 +403,8 @@ impl<'e> Replay<'e> {
         })
     }
 
+    /// Whether a node already has a field with the value that `slot` would give it. An optional
+    /// field may also be absent.
     fn has_field(
         &mut self,
         mut node: Node,
@@ -394,6 +421,7 @@ impl<'e> Replay<'e> {
                 || !self.eval.recheck.refuses_unknowns
                     && self.eval.is_unknown_member(node, label));
         };
+
         let env = if slot.framed {
             self.eval.graph.alias_frame(env, arc, label)
         } else {
@@ -410,6 +438,7 @@ impl<'e> Replay<'e> {
             let other = self.settled(value)?;
             let graph = &self.eval.graph;
             let is_concrete = graph.node(graph.deref(node)).scalar.is_some();
+
             let holds = match (Summary::of(graph, own), Summary::of(graph, other)) {
                 (Summary::Scalar(a), Summary::Scalar(b)) if graph.scalars.same(a, b) => true,
                 (Summary::Unknown, Summary::Unknown) => true,
@@ -442,6 +471,7 @@ impl<'e> Replay<'e> {
                 }
                 _ => false,
             };
+
             if !holds {
                 return Ok(false);
             }
@@ -465,6 +495,7 @@ fn has_same_code(graph: &Graph, node: Node, other: Node) -> bool {
         .all(|one| others.iter().any(|other| other.expr == one.expr))
 }
 
+/// Like `Iterator::all`, for a test that may have to wait.
 fn try_all<T>(
     items: impl IntoIterator<Item = T>,
     mut holds: impl FnMut(T) -> Run<bool>,

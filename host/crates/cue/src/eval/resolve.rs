@@ -29,6 +29,7 @@ impl Evaluator {
         })
     }
 
+    /// Like [`Self::resolve`], but without regard to the fork that `at` is in.
     fn resolve_any(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Target> {
         self.step(at, expr)?;
         match self.program.code.expr(expr) {
@@ -43,6 +44,7 @@ impl Evaluator {
                 }
                 self.select(node, label, expr, at)
             }
+
             Expr::This { up } => Ok(Target::Node(
                 self.graph.frame(self.graph.frame_up(env, up)).node,
                 false,
@@ -51,12 +53,14 @@ impl Evaluator {
                 Some(scalar) => Target::Scalar(scalar),
                 None => Target::Unknown(Kinds::STRING, None),
             }),
+
             Expr::Let { up, id } => {
                 let frame = self.graph.frame_up(env, up);
                 let binding = self.let_node(LetId(id), frame);
                 self.log.note_let(self.reading.node, binding);
                 Ok(Target::Node(binding, false))
             }
+
             Expr::Import(index) => match self.program.code.imports.get(index as usize) {
                 Some(Imported::Package(package)) => Ok(Target::Node(
                     self.graph.package_root(PackageId(*package)),
@@ -69,6 +73,7 @@ impl Evaluator {
                     expr,
                 ))),
             },
+
             Expr::Select { base, label } => {
                 let (node, definition) = match self.resolve_base(base, env, at)? {
                     Target::Node(node, definition) => (node, definition),
@@ -98,12 +103,14 @@ impl Evaluator {
                     other => Ok(other),
                 }
             }
+
             Expr::Index { base, index } => self.resolve_index(expr, base, index, env, at),
             Expr::Try(inner) => self.resolve_tried(inner, env, at),
             _ => Ok(Target::Node(self.inline_node(expr, env, at), false)),
         }
     }
 
+    /// Resolves `base[index]`. `expr` is the whole expression, and `at` is the node that needs it.
     fn resolve_index(
         &mut self,
         expr: ExprId,
@@ -112,6 +119,8 @@ impl Evaluator {
         env: FrameId,
         at: Node,
     ) -> Run<Target> {
+        // Both parts are evaluated even if the base has to wait, so that both raise their
+        // questions.
         let base = self.resolve_base(base, env, at);
         let index = self.eval(index, env, at);
         let base = base?;
@@ -128,6 +137,7 @@ impl Evaluator {
                 )));
             }
         }
+
         let label = match index? {
             Operand::Scalar(Scalar::Text(text)) => Label::regular(text),
             Operand::Scalar(Scalar::Int(index))
@@ -171,6 +181,7 @@ impl Evaluator {
                 )));
             }
         };
+
         let (node, definition) = match base {
             Target::Node(node, definition) => (node, definition),
             Target::Unknown(kinds, declared) => {
@@ -186,6 +197,7 @@ impl Evaluator {
             }
             other => return Ok(other),
         };
+
         if label.is_index() {
             self.ensure(node)?;
             let node = self.graph.deref(node);
@@ -209,6 +221,7 @@ impl Evaluator {
             // Which element this is depends on whatever produced the earlier ones.
             self.tracer.read(&self.graph, node);
         }
+
         match self.select(node, label, expr, at)? {
             Target::Node(node, other) => Ok(Target::Node(node, other || definition)),
             other => Ok(other),
@@ -233,6 +246,7 @@ impl Evaluator {
         if let Some(node) = self.memo.inline.get(&(expr, env, fork)) {
             return *node;
         }
+
         let node = self.graph.new_node(at, Label::NONE, Presence::Member);
         self.graph.set(
             node,
@@ -241,6 +255,7 @@ impl Evaluator {
         if !self.graph.has(at, Flags::TEMPLATE) {
             self.graph.clear(node, Flags::TEMPLATE);
         }
+
         let info = cycles::inherited_info(&mut self.graph, &self.schedule);
         self.bind(node, Conjunct { expr, env, info });
         self.memo.inline.insert((expr, env, fork), node);
@@ -252,16 +267,19 @@ impl Evaluator {
         node
     }
 
+    /// The node of a `let` in a frame. It is created on first use.
     fn let_node(&mut self, id: LetId, frame: FrameId) -> Node {
         if let Some(node) = self.memo.lets.get(&(id, frame)) {
             return *node;
         }
+
         let parent = self.graph.frame(frame).node;
         let node = self.graph.new_node(parent, Label::NONE, Presence::Member);
         self.graph.set(node, Flags::FORCE_SEALED | Flags::BINDING);
         if !self.graph.has(parent, Flags::TEMPLATE) {
             self.graph.clear(node, Flags::TEMPLATE);
         }
+
         let value = self
             .program
             .code
@@ -280,10 +298,12 @@ impl Evaluator {
         node
     }
 
-    /// `node.label`
+    /// Resolves `node.label` for the reader `at`. `expr` gives the position of errors.
     fn select(&mut self, node: Node, label: Label, expr: ExprId, at: Node) -> Run<Target> {
         let mut node = self.graph.deref(node);
         let mut found = None;
+
+        // A field that exists can often be selected before its struct has settled.
         if self.graph.node(node).phase != Phase::Settled {
             match self.untimed(|eval| eval.ensure_arcs(node)) {
                 Ok(()) => {}
@@ -305,6 +325,7 @@ impl Evaluator {
                             at,
                         )));
                     }
+
                     match found {
                         Some(_) if self.awaits_reference(now) => return Err(Stop::Wait(wait)),
                         Some(_) if choosing => return Err(Stop::Wait(Wait::Field(now, label))),
@@ -322,6 +343,7 @@ impl Evaluator {
             }
             node = self.graph.deref(node);
         }
+
         self.read_clock(node, |clocks, graph, node| clocks.selectable(graph, node));
         if let Some(original) = cycles::aliased_ancestor(&self.graph, node) {
             return self.select(original, label, expr, at);
@@ -330,12 +352,14 @@ impl Evaluator {
             self.tracer.read_marks_of_whole(&mut self.graph, node);
             return self.select_decided(node, label, expr, at);
         }
+
         if found.is_none() {
             found = self
                 .graph
                 .find_arc(node, label)
                 .filter(|arc| self.graph.node(*arc).presence == Presence::Member);
         }
+
         if let Some(arc) = found {
             self.read_presence(arc);
             if let Some(bottom) = self.error_of_selection(node, arc, at) {
@@ -399,7 +423,8 @@ impl Evaluator {
         }
     }
 
-    /// The result of selecting a missing field: an error, or unknown if an answer may add it.
+    /// The result of selecting a field that a node does not have: an error, an unknown if an answer
+    /// may add the field, or the stand-in for an unset attribute.
     fn result_for_absent_field(
         &mut self,
         node: Node,
@@ -411,6 +436,7 @@ impl Evaluator {
         self.read_clock(node, |clocks, graph, node| {
             clocks.absent(graph, node, label)
         });
+
         let data = self.graph.node(node);
         if data.bottom != BottomId::NONE {
             let bottom = data.bottom;
@@ -425,6 +451,8 @@ impl Evaluator {
                 bottom
             }));
         }
+
+        // In a cycle, a task of the node may still add the field.
         let has_length = self
             .graph
             .state(node)
@@ -448,6 +476,7 @@ impl Evaluator {
                 expr,
             )));
         }
+
         if self.is_unknown_member(node, label) {
             self.tracer.read(&self.graph, node);
             let kinds = self.graph.node(node).kinds;
@@ -462,6 +491,8 @@ impl Evaluator {
                 at,
             ));
         }
+
+        // The field may be declared as required or optional, without being set.
         let data = self.graph.node(node);
         let is_list = data.kinds == Kinds::LIST;
         let scalar = data.scalar.is_some() || !data.kinds.intersects(Kinds::STRUCT | Kinds::LIST);
@@ -488,6 +519,7 @@ impl Evaluator {
                 expr,
             )));
         }
+
         self.note_read(node);
         if scalar && label.is_regular() {
             return Ok(Target::Bottom(self.without_fields(
@@ -496,6 +528,7 @@ impl Evaluator {
                 at,
             )));
         }
+
         // Hidden fields and definitions may be added to any value. As in `cue`, an operand does not
         // count as closed.
         let is_closed = |eval: &mut Self| {
@@ -535,7 +568,8 @@ impl Evaluator {
         )
     }
 
-    /// `base[index]`, where the index is unknown.
+    /// Resolves `base[index]` where the index is an unknown of the kinds `index`. The result is
+    /// unknown, unless no index of those kinds suits the base.
     fn index_by_unknown(
         &mut self,
         base: Target,
@@ -551,6 +585,7 @@ impl Evaluator {
             Target::Unknown(kinds, _) => kinds,
             Target::Scalar(_) | Target::Bottom(_) => Kinds::TOP,
         };
+
         let (found, wanted) = match (
             kinds.intersects(Kinds::LIST),
             kinds.intersects(Kinds::STRUCT),

@@ -32,6 +32,7 @@ impl Evaluator {
         if assumptions.can_read(&self.graph, node, reader) {
             return Ok(true);
         }
+
         let needs_only_seal = self
             .graph
             .state(node)
@@ -39,6 +40,7 @@ impl Evaluator {
         if !needs_only_seal || !assumptions.accepts(&self.graph, seal) {
             return Ok(false);
         }
+
         assumptions.add_draft(&self.graph, node, &[reader]);
         if !assumptions.drafted.contains(&node) {
             self.schedule.retry(&mut self.graph, node);
@@ -62,6 +64,7 @@ impl Evaluator {
         if data.phase == Phase::Settled {
             return Ok(());
         }
+
         // A scalar can be read before its node settles.
         let scalar_or_wait = |eval: &Self| {
             if eval.graph.node(node).scalar.is_some() {
@@ -83,16 +86,20 @@ impl Evaluator {
                 scalar_or_wait(self)
             };
         }
+
         if data.flags.contains(Flags::PARKED)
             && !self.schedule.is_ready(&self.graph, &self.questions, node)
             && !self.schedule.assumptions.is_worth_retrying(node)
         {
             return scalar_or_wait(self);
         }
+
+        // The stack is too deep, so the main loop has to take the node on.
         if !self.schedule.descend() {
             self.schedule.enqueue(&mut self.graph, node);
             return scalar_or_wait(self);
         }
+
         self.graph.set(node, Flags::ON_STACK);
         let outer = self.tracer.begin_reads();
         let reading = std::mem::replace(
@@ -113,6 +120,7 @@ impl Evaluator {
         self.graph.clear(node, Flags::ON_STACK);
         self.schedule.ascend();
         self.changes.note_progress(node);
+
         match result {
             Ok(()) => {
                 self.schedule.wake(&mut self.graph, node);
@@ -137,7 +145,8 @@ impl Evaluator {
         }
     }
 
-    /// For a node that others wait for: a value that changes when it makes progress.
+    /// A summary of a node's remaining work that changes when the node makes progress. Returns
+    /// `None` if no other node waits for it.
     fn pending_work(&self, node: Node) -> Option<(usize, usize, u32)> {
         let state = self
             .graph
@@ -169,8 +178,8 @@ impl Evaluator {
             .next_node(&mut self.graph, &mut self.questions)
         {
             let result = self.attempt(self.graph.deref(node));
-            // It may have been woken in vain. While questions are open, no search for deadlocks would
-            // come back to it.
+            // It may have been woken in vain. While questions are open, no search for deadlocks
+            // would come back to it.
             if self.graph.has(node, Flags::PARKED) {
                 queue::register_waits(&mut self.graph, &mut self.questions, node);
             }
@@ -180,6 +189,7 @@ impl Evaluator {
                 return Err(self.budget.limit_error(&self.graph));
             }
         }
+
         self.changes.end_run(&self.graph);
         if self.questions.any_open() {
             return Ok(());
@@ -216,6 +226,7 @@ impl Evaluator {
         Ok(())
     }
 
+    /// Whether an operand has a value that is neither an error, nor unknown, nor incomplete.
     fn presence_of(&mut self, operand: ExprId, env: FrameId, at: Node) -> Run<bool> {
         Ok(match self.eval(operand, env, at)? {
             Operand::Bottom(_) | Operand::Unknown(_) => false,

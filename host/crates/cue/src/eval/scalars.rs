@@ -25,6 +25,7 @@ impl Evaluator {
             }
             return Ok(());
         }
+
         let kind = self.graph.scalars.kind(scalar);
         self.unify_kinds(node, kind, expr)?;
         if !self.graph.is_final(self.graph.node(node).bottom) {
@@ -54,6 +55,7 @@ impl Evaluator {
         Ok(())
     }
 
+    /// Fails a node because it has none of the `kinds` of `expr`.
     #[cold]
     fn fail_kinds(&mut self, node: Node, kinds: Kinds, expr: ExprId) {
         let reason = Reason::Conflict(
@@ -78,6 +80,7 @@ impl Evaluator {
                 }
                 self.constrain_length(node, elements.len() as u32, None, conjunct.expr)
             }
+
             Value::Struct(fields) => {
                 self.graph.set(node, Flags::STRUCT);
                 if self.graph.info(conjunct.info).trace == TraceId::NONE {
@@ -94,11 +97,13 @@ impl Evaluator {
                 }
                 Ok(())
             }
+
             Value::Partial {
                 kinds,
                 unknown: true,
             } => self.unify_unknown(node, *kinds, conjunct),
             Value::Partial { kinds, .. } => self.unify_kinds(node, *kinds, conjunct.expr),
+
             Value::Handle(target) => {
                 let outer = self.tracer.begin_reads();
                 let unified = self.unify_reference(node, *target, conjunct, false);
@@ -116,6 +121,7 @@ impl Evaluator {
         }
     }
 
+    /// Adds a field or an element of the data in `conjunct` to its arc.
     fn add_value(&mut self, arc: Node, value: &Value, conjunct: Conjunct, parent: Node) -> Run<()> {
         let datum = match self.graph.scalars.value_scalar(value) {
             Some(scalar) => Datum::Scalar(scalar),

@@ -49,8 +49,8 @@ impl Evaluator {
                 .any(|at| self.graph.node(at).label.is_hidden())
     }
 
-    /// Whether an incomplete value lacks a part that matters. If only a validator is unsatisfied,
-    /// it lacks none.
+    /// Whether an incomplete value lacks a part for which `matters` holds, judging by the tasks
+    /// that have failed in it. If only a validator is unsatisfied, it lacks no part.
     pub(super) fn lacks(&self, whole: Node, matters: impl Fn(Task) -> bool) -> bool {
         match self.memo.failed_tasks.get(&whole) {
             Some(tasks) => tasks.iter().copied().any(matters),
@@ -95,8 +95,8 @@ impl Evaluator {
         }
     }
 
-    /// Reports a struct that has turned into a disjunction after an answer, if others have referred to
-    /// its former fields meanwhile.
+    /// Reports a struct that has turned into a disjunction after an answer, if others have referred
+    /// to its former fields meanwhile.
     pub(super) fn check_early_references(&mut self, whole: Node, disjunction: ExprId) {
         let graph = &self.graph;
         let is_outdated = |(field, reader): &(Node, Node)| {

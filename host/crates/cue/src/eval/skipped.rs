@@ -36,8 +36,8 @@ impl Evaluator {
         }
     }
 
-    /// Notes that a comprehension depends on an unknown. Each iteration has its frame, and the number
-    /// of clauses that it has passed.
+    /// Notes that a comprehension depends on an unknown. Each iteration has its frame, and the
+    /// number of clauses that it has passed.
     pub(super) fn skip_iterations(
         &mut self,
         node: Node,
@@ -51,6 +51,7 @@ impl Evaluator {
         let Some(comprehension) = self.program.code.comprehension(id) else {
             return;
         };
+
         let bodies = iterations.iter().map(|(frame, passed)| {
             Potential::body(
                 comprehension.value,
@@ -70,6 +71,7 @@ impl Evaluator {
         if !self.graph.finality.tracks_skipped_code {
             return;
         }
+
         let code = self.graph.code();
         let declaration = |declared| Potential::Declaration(declared, Scope::Frame(task.env()));
         let (at, value) = match task {
@@ -92,6 +94,7 @@ impl Evaluator {
                 _ => return,
             },
         };
+
         // A list has noted which of its comprehensions is unknown.
         let open = self.graph.state(node).and_then(|state| state.open.last());
         let at = match (task, open) {
@@ -126,6 +129,8 @@ impl Evaluator {
         self.record_skipped(cause, vec![Potential::of(conjunct)]);
     }
 
+    /// The cause for skipped code at `at` that shapes a struct or list. It has the reads of the
+    /// running task.
     pub(crate) fn structural_cause(&self, node: Node, at: Span, error: BottomId) -> Cause {
         Cause {
             node,
@@ -136,6 +141,8 @@ impl Evaluator {
         }
     }
 
+    /// Records the `values` that skipped code might have added. If the code is incomplete, its
+    /// trace names that failure.
     fn record_skipped(&mut self, mut cause: Cause, values: Vec<Potential>) {
         let traces = &mut self.tracer.traces;
         cause.trace = if cause.error == BottomId::NONE {
@@ -158,7 +165,9 @@ impl Evaluator {
         }
     }
 
-    /// Applies the effects on a node that is about to settle.
+    /// Applies the effects of skipped code to a node that is about to settle. A value that the code
+    /// might have changed becomes unknown, and a struct or list that it might have added to becomes
+    /// open-ended.
     pub(super) fn apply_effects(&mut self, node: Node) {
         self.effects.inherit(&mut self.graph, node, node);
         let data = self.graph.node(node);
@@ -173,6 +182,7 @@ impl Evaluator {
             }
             return;
         }
+
         let is_choice = self
             .graph
             .state(node)
@@ -180,6 +190,7 @@ impl Evaluator {
         if is_choice && !self.leave_undecided(node) {
             return;
         }
+
         let effects = self.effects.of(node).to_vec();
         if effects.is_empty() || attributes::is_only_declared(&self.graph, node) {
             return;
@@ -188,6 +199,7 @@ impl Evaluator {
             self.graph.set(node, Flags::UNKNOWN);
             return self.depend_on(node, &effects);
         }
+
         let added: Vec<_> = self
             .possible_members(node)
             .iter()
@@ -214,6 +226,7 @@ impl Evaluator {
         }
     }
 
+    /// The union of the traces of the causes of some effects.
     fn trace_of(&mut self, effects: &[EffectId]) -> TraceId {
         let traces = effects.iter().map(|id| self.effects.cause_of(*id).trace);
         traces.fold(TraceId::NONE, |all, trace| {
@@ -221,13 +234,14 @@ impl Evaluator {
         })
     }
 
+    /// Adds the traces of some effects to the trace of a node.
     fn depend_on(&mut self, node: Node, effects: &[EffectId]) {
         let trace = self.trace_of(effects);
         self.tracer.add_to(&mut self.graph, node, trace);
     }
 
-    /// Makes a disjunction unknown if skipped code or an unknown field decides it. Returns whether it
-    /// did.
+    /// Makes a disjunction unknown if skipped code or an unknown field decides it. Returns whether
+    /// it did.
     fn leave_undecided(&mut self, node: Node) -> bool {
         // The node that a fork belongs to decides among the branches of all its disjunctions.
         if self
@@ -239,6 +253,7 @@ impl Evaluator {
         {
             return false;
         }
+
         let mut deciding = self.effects.of(node).to_vec();
         if let Some(default) = self.graph.default_node(node) {
             deciding.retain(|id| !self.accepts(default, *id));
@@ -251,6 +266,7 @@ impl Evaluator {
             Some(self.trace_of(&deciding))
         };
         let Some(trace) = trace else { return false };
+
         self.graph.set(node, Flags::UNKNOWN);
         let trace = self.tracer.traces.with_guard_marks(trace);
         self.tracer.add_to(&mut self.graph, node, trace);
@@ -258,6 +274,8 @@ impl Evaluator {
         state.disjuncts.clear();
         let decided = state.decided.clone();
         self.tracer.add_read(trace);
+
+        // The branches that are no longer chosen count as skipped code themselves.
         for task in self.memo.forked_tasks.remove(&node).unwrap_or_default() {
             self.skip_task(node, task, BottomId::NONE);
         }
@@ -282,8 +300,8 @@ impl Evaluator {
             })
     }
 
-    /// The fields or elements that skipped code might have added to a node. An attribute that only a
-    /// template declares counts as missing.
+    /// The fields or elements that skipped code might have added to a node. An attribute that only
+    /// a template declares counts as missing.
     pub(crate) fn possible_members(&mut self, node: Node) -> Vec<Member<EffectId>> {
         let mut found = Vec::new();
         for id in self.effects.of(node).to_vec() {
@@ -303,6 +321,7 @@ impl Evaluator {
         found
     }
 
+    /// Whether a node has room for a member with this key that it does not have yet.
     fn lacks_member(&self, node: Node, key: Key) -> bool {
         let graph = &self.graph;
         let kinds = self.graph.node(node).kinds;

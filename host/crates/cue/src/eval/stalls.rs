@@ -41,6 +41,7 @@ impl Evaluator {
             .unwrap_or_default()
     }
 
+    /// The node that is being settled, with the code of its running task if there is one.
     pub(super) fn reader(&self) -> Reader {
         let running = self.graph.finality.running.last();
         let own = running.filter(|(node, _)| *node == self.reading.node);
@@ -82,6 +83,7 @@ impl Evaluator {
         {
             return Ok(());
         }
+
         let waits = self
             .schedule
             .waits_of_rivals(&self.graph, id, self.log.pending_of(node));
@@ -114,6 +116,7 @@ impl Evaluator {
                 codes.filter(|code| only.is_none_or(|only| only.contains(code))),
             )
         };
+
         // While any task needs an answer, the smaller graph is enough, because nothing is assumed.
         let mut waits = self
             .questions
@@ -121,11 +124,13 @@ impl Evaluator {
             .then(|| build(Extent::Tasks))
             .filter(|waits| waits.open_questions().next().is_some())
             .unwrap_or_else(|| build(Extent::Parts));
+
         waits.runnable.retain(|attempt| retried.insert(*attempt));
         if waits.runnable.is_empty() {
             let cycles = waits.cycles();
             return Ok(self.schedule.break_cycles(&mut self.graph, &cycles));
         }
+
         // In `if twice > 2 {…}, twice: 2 * size`, `twice` is still parked when `size` is sealed.
         let awaited: Vec<_> = waits.nodes().collect();
         for (runnable, _) in waits.runnable {
@@ -138,7 +143,7 @@ impl Evaluator {
     }
 
     /// Runs the tasks of broken cycles until one has finished, so that the others then run in the
-    /// order in which they are written. Returns whether one did.
+    /// order in which they are written. Returns whether a task has finished.
     pub(super) fn run_broken_cycles(&mut self, node: Node, retried: &mut Retried) -> Run<bool> {
         let mut tasks = Set::default();
         let assumptions = &mut self.schedule.assumptions;
@@ -155,6 +160,7 @@ impl Evaluator {
             if tasks.is_empty() {
                 break;
             }
+
             self.refuse_circular_tests(node, &tasks);
             if round == 0 && !is_resumed {
                 if tasks.len() > 1 && self.questions.answered().len() > 1 {
@@ -163,6 +169,7 @@ impl Evaluator {
                 turns::sort_by_input(&mut self.graph, node);
                 turns::join_tests(&self.graph, node, &mut tasks);
             }
+
             let risk = if round < EXACT_ROUNDS {
                 Risk::Unrelated
             } else {
@@ -176,6 +183,7 @@ impl Evaluator {
             let progress = self.run_pass(node, |task| tasks.contains(&task.code()));
             self.schedule.assumptions.accepted = outer;
             let progress = progress?;
+
             let is_over = progress || !self.end_stall(node, Some(&tasks), retried)?;
             self.graph.state_mut(node).clear_waits();
             if is_over {
@@ -188,13 +196,14 @@ impl Evaluator {
         Ok(false)
     }
 
-    /// If the tasks of a broken cycle wait for an answer that might already have arrived, they later go
-    /// on as if it had: in the same order, and before the others.
+    /// If the tasks of a broken cycle wait for an answer that might already have arrived, they
+    /// later go on as if it had: in the same order, and before the others.
     fn suspend_cycle(&mut self, node: Node, tasks: Set<TaskCode>) {
         let answers = self.questions.answered().len();
         if tasks.len() < 2 || answers == 0 || !self.questions.any_open() {
             return;
         }
+
         let waits = self
             .wait_graph(Extent::Parts)
             .of_stalled(node, tasks.iter().copied());
@@ -210,6 +219,8 @@ impl Evaluator {
         }
     }
 
+    /// Lets the tasks that [`Self::suspend_cycle`] has put aside run first again, once another
+    /// answer has arrived.
     #[inline]
     pub(super) fn resume_cycle(&mut self, node: Node) {
         let assumptions = &mut self.schedule.assumptions;
@@ -222,6 +233,8 @@ impl Evaluator {
         }
     }
 
+    /// Fails a node for each conditional in a cycle that tests for the field of another, and
+    /// removes that task. See [`conditionals::circular_field`].
     fn refuse_circular_tests(&mut self, node: Node, cycle: &Set<TaskCode>) {
         let all = self
             .graph
@@ -251,6 +264,7 @@ impl Evaluator {
 
     /// Runs a task and notes what it waits for.
     pub(super) fn run_tracked(&mut self, node: Node, task: Task) -> Run<()> {
+        // There is no point in running a declaration again while its answer is missing.
         if !matches!(task, Task::Conjunct(_))
             && let Some(wait) = self.graph.finality.wait_of(node, task)
         {
@@ -264,6 +278,7 @@ impl Evaluator {
                 .parts
                 .remove(&((node, Some(task.code())), wait));
         }
+
         self.graph.finality.running.push((node, task));
         let result = self.in_context(
             |eval| eval.task_context(node, task),
@@ -276,6 +291,7 @@ impl Evaluator {
             },
         );
         self.graph.finality.running.pop();
+
         if let Err(Stop::Wait(wait)) = result {
             self.graph.finality.set_wait(node, task, wait);
             self.graph.timeline.note_waiting(node, task);
@@ -296,12 +312,13 @@ impl Evaluator {
     }
 
     /// Acts on a [`WaitGraph`] that includes what the host waits for. Its `nodes` first get another
-    /// try, since one that waits for a whole struct may be content with the fields that have arrived.
-    /// Returns whether anything can go on.
+    /// try, since one that waits for a whole struct may be content with the fields that have
+    /// arrived. Returns whether anything can go on.
     pub(crate) fn break_cycles(&mut self, mut nodes: Vec<Node>, cycles: &[Cycle]) -> bool {
         if self.schedule.release_rivals(&mut self.graph) {
             return true;
         }
+
         let answers = self.questions.answered().len();
         let (then, mut retried) = std::mem::take(&mut self.memo.retried);
         if then != answers {
@@ -314,6 +331,7 @@ impl Evaluator {
         for node in &nodes {
             self.schedule.retry(&mut self.graph, *node);
         }
+
         let has_released = nodes.is_empty() && self.schedule.break_cycles(&mut self.graph, cycles);
         if !has_released {
             self.memo.retried = (answers, retried);

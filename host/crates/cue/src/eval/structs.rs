@@ -26,6 +26,7 @@ impl Evaluator {
             // fields need evidence.
             return self.repeat_evidence(node, literal, conjunct);
         }
+
         let program = Arc::clone(&self.program);
         let Some(structure) = program.code.struct_literal(literal) else {
             return Ok(());
@@ -39,6 +40,7 @@ impl Evaluator {
         if structure.embeds {
             self.graph.set(node, Flags::EMBEDS);
         }
+
         closedness::require(&mut self.graph, node, info);
         let frame = self.graph.push_frame(conjunct.env, node, Label::NONE);
         self.graph.push_literal(node, literal, frame, info);
@@ -51,6 +53,7 @@ impl Evaluator {
                 self.graph.set(node, Flags::TEMPLATE);
             }
         }
+
         // Optional fields and patterns do not force an embedded value to be a struct.
         let fields = structure
             .declarations
@@ -68,6 +71,7 @@ impl Evaluator {
             self.unify_kinds(node, Kinds::STRUCT, conjunct.expr)?;
             self.graph.set(node, Flags::STRUCT);
         }
+
         if !structure.constraints.is_empty() {
             self.constrain_existing(node, literal, frame, info)?;
         }
@@ -80,6 +84,7 @@ impl Evaluator {
                     .saturating_sub(structure.constraints.len()),
             );
         }
+
         self.unify_declarations(node, literal, &structure.declarations, (frame, info))
     }
 
@@ -95,6 +100,7 @@ impl Evaluator {
         let again = |other: &&StructInfo| {
             other.literal == literal && self.graph.frame(other.frame).up == conjunct.env
         };
+
         let structs = &self.graph.node(node).structs;
         let embeds = self
             .program
@@ -118,16 +124,20 @@ impl Evaluator {
                         .timeline
                         .races(node, Subject::Literal(*frame, *info), now)
             });
+
         let Some(StructInfo { frame, .. }) = structs.iter().find(again).copied() else {
             return Ok(());
         };
         if known {
             return Ok(());
         }
+
         let program = Arc::clone(&self.program);
         let Some(structure) = program.code.struct_literal(literal) else {
             return Ok(());
         };
+
+        // From here on, this repeats the parts of `unify_struct` that depend on the occurrence.
         let mut info = conjunct.info;
         if let Some(kind) = structure.host {
             info = self.unify_host(node, kind, info)?;
@@ -182,9 +192,11 @@ impl Evaluator {
                     },
                 );
             }
+
             Declared::Pattern { pattern, slot } => {
                 self.unify_pattern(node, *pattern, *slot, frame, info)?
             }
+
             Declared::Embedding(value) => {
                 let structure = self.program.code.struct_literal(literal);
                 let embedded = if let Some(braces) = structure.filter(|structure| structure.braces)
@@ -204,6 +216,7 @@ impl Evaluator {
                     },
                 )?;
             }
+
             Declared::Comprehension(id) => {
                 let explicit = self
                     .program
@@ -226,6 +239,7 @@ impl Evaluator {
     }
 }
 
+/// The info for conjuncts that depend on sibling fields, such as those under a condition.
 fn conditional_info(graph: &mut Graph, info: InfoId) -> InfoId {
     let data = graph.info(info);
     graph.push_info(ConjunctInfo {

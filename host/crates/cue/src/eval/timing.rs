@@ -15,7 +15,8 @@ use crate::schedule::{Clocks, sole_answers, sources, wakes};
 use crate::{Node, QuestionId, Value};
 
 impl Evaluator {
-    /// Call this before the host answers or breaks a cycle.
+    /// Starts to record the timeline, unless it is running. Call this before the host answers or
+    /// breaks a cycle.
     pub(crate) fn start_timeline(&mut self) {
         if self.graph.timeline.is_active {
             return;
@@ -37,7 +38,8 @@ impl Evaluator {
             || self.graph.timeline.is_active && self.schedule.has_woken_nodes()
     }
 
-    /// Does some work in another context.
+    /// Runs `work` in the timeline context that `context` computes. While the timeline is not
+    /// active, `context` is not called.
     #[inline]
     pub(super) fn in_context<T>(
         &mut self,
@@ -55,7 +57,8 @@ impl Evaluator {
         result
     }
 
-    /// This is not inlined, so that plain CUE does not pay for it.
+    /// Computes a context and enters it. This is not inlined, so that plain CUE does not pay for
+    /// it.
     #[inline(never)]
     fn enter_context(&mut self, context: impl FnOnce(&mut Self) -> Context) {
         let context = context(self);
@@ -68,7 +71,8 @@ impl Evaluator {
         self.in_context(|_| Context::default(), work)
     }
 
-    /// Notes what the running task has waited for, or would have with slower answers.
+    /// Notes that the running task has waited for a node, or would have with slower answers.
+    /// `clock` selects which clock of the node that is.
     #[inline]
     pub(super) fn read_clock(
         &mut self,
@@ -107,6 +111,7 @@ impl Evaluator {
             if all.is_empty() || all.iter().any(is_known) {
                 return Clock::default();
             }
+
             // Nothing else can declare a field of plain data from one source.
             let whole = graph.node(field).parent;
             let clock = timeline.clock(all[0].step);
@@ -120,6 +125,8 @@ impl Evaluator {
         });
     }
 
+    /// The context in which a task runs: its cause, its earliest time, and what it needs before it
+    /// can start.
     pub(super) fn task_context(&self, node: Node, task: Task) -> Context {
         let graph = &self.graph;
         let span = spans::of_task(graph, task.code());
@@ -165,6 +172,7 @@ impl Evaluator {
             )
     }
 
+    /// Updates the clocks of a node after one of its tasks has finished.
     pub(super) fn note_finished(&mut self, node: Node, task: Task) {
         let clock = self.graph.timeline.now();
         let graph = &self.graph;
@@ -244,6 +252,8 @@ impl Evaluator {
         )
     }
 
+    /// The context in which a node takes the answer to a question about `attribute`. Also advances
+    /// the node's clocks to that answer.
     pub(super) fn answer_context(
         &mut self,
         node: Node,
@@ -307,6 +317,7 @@ impl Evaluator {
         }
     }
 
+    /// Gives a new conjunct of a node its step, if the running work is late.
     #[inline]
     pub(super) fn note_conjunct(&mut self, node: Node, conjunct: Conjunct) {
         if self.graph.timeline.is_active {
@@ -338,6 +349,7 @@ impl Evaluator {
         if !self.graph.timeline.is_active || !self.graph.is_struct(node) {
             return Ok(self.order.arcs(&self.graph, node));
         }
+
         let original = sharing::original(&self.graph, node)
             .filter(|original| !self.graph.has(*original, Flags::TEMPLATE | Flags::ON_STACK))
             .unwrap_or(node);
@@ -352,6 +364,7 @@ impl Evaluator {
         {
             self.ensure_arcs(original)?;
         }
+
         if self.graph.has(node, Flags::DATA) {
             for arc in self.graph.node(original).arcs.clone() {
                 let data = self.graph.node(arc);

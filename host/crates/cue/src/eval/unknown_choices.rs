@@ -64,6 +64,7 @@ struct ComparedNode {
 }
 
 impl Evaluator {
+    /// Remembers that a node is unified with the unknown result of `expr`.
     pub(super) fn note_unknown_value(&mut self, node: Node, expr: ExprId) {
         // A datum has another id in each variant. An answer is recognised by its attribute instead.
         if self.graph.finality.tracks_skipped_code && !expr.is_datum() {
@@ -72,6 +73,7 @@ impl Evaluator {
         }
     }
 
+    /// Remembers a disjunction that could not be checked, because its node is unknown.
     pub(super) fn note_unchecked_disjunction(&mut self, node: Node, disjunction: ExprId) {
         if self.graph.finality.tracks_skipped_code {
             let parts = self.memo.unknown_parts.entry(node).or_default();
@@ -127,6 +129,7 @@ impl Evaluator {
         None
     }
 
+    /// A quick test that rules out most nodes before [`Self::open_checks`] is needed.
     fn may_have_open_checks(&self, node: Node) -> bool {
         let state = self.graph.state(node);
         self.graph.has(node, Flags::UNKNOWN)
@@ -134,6 +137,8 @@ impl Evaluator {
             || state.is_some_and(|state| !state.validators.is_empty())
     }
 
+    /// The cause of a check that `own` may still fail, and that its counterpart in `other_variant`
+    /// does not make.
     fn unshared_check_of(&mut self, own: ComparedNode, other_variant: Node) -> Option<TraceId> {
         let mut checks = self.open_checks(own);
         if checks.values.is_empty() && checks.demands.is_empty() {
@@ -212,6 +217,7 @@ impl Evaluator {
         sources
     }
 
+    /// Collects the ways in which a node may fail once its unknowns are known.
     fn open_checks(&mut self, own: ComparedNode) -> OpenChecks {
         let node = own.node;
         let mut checks = OpenChecks {
@@ -255,6 +261,7 @@ impl Evaluator {
         checks
     }
 
+    /// Adds the unknown expressions and attributes that a node is unified with.
     fn add_unknown_values(&self, node: Node, checks: &mut OpenChecks) {
         let graph = &self.graph;
         if !graph.has(node, Flags::UNKNOWN) {
@@ -352,6 +359,7 @@ impl Evaluator {
         }
     }
 
+    /// Whether a node could be unified with a scalar without a final error.
     fn accepts_literal(&mut self, node: Node, literal: Scalar) -> bool {
         if let Some(scalar) = self.graph.node(node).scalar {
             return self.graph.scalars.same(scalar, literal);
@@ -377,6 +385,7 @@ fn chosen_value(graph: &Graph, field: Node) -> Node {
     graph.default_node(node).unwrap_or(node)
 }
 
+/// The value at `path` below a variant, through the defaults of the choices on the way.
 fn field_at(graph: &Graph, variant: Node, path: &[Label]) -> Option<Node> {
     path.iter().try_fold(variant, |node, label| {
         Some(chosen_value(graph, graph.field(node, *label)?))

@@ -27,6 +27,7 @@ impl Evaluator {
             .attributes
             .as_ref()
             .is_some_and(|attributes| self.graph.has_attribute(attributes, "@view()"));
+
         let has_no_object = self.graph.has(owner, Flags::TEMPLATE | Flags::BINDING)
             || owners::host_kind(&self.graph, owner) == Some("function");
         if has_no_object
@@ -35,6 +36,7 @@ impl Evaluator {
         {
             return Ok(None);
         }
+
         if let Some(known) = self.memo.stand_ins.get(&(node, label)) {
             return Ok(Some(*known));
         }
@@ -74,6 +76,7 @@ impl Evaluator {
             let Some(structure) = self.program.code.struct_literal(literal.literal) else {
                 continue;
             };
+
             let found = structure
                 .constraints
                 .binary_search_by_key(&label, |(other, _)| *other)
@@ -95,6 +98,7 @@ impl Evaluator {
                 copied = Some((original, literal.literal, info.owner, field));
             }
         }
+
         let (original, template, owner, field) = copied?;
         if !owners::is_own(&self.graph, original, owner) {
             return None;

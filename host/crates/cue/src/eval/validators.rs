@@ -13,6 +13,8 @@ use crate::rules::{cycles, errors, undecided};
 use crate::{Node, Value};
 
 impl Evaluator {
+    /// Evaluates the arguments of a validator such as `strings.MinRunes(3)`, and adds it to a node.
+    /// An unknown argument makes the node unknown.
     pub(super) fn unify_validator(
         &mut self,
         node: Node,
@@ -33,6 +35,8 @@ impl Evaluator {
         }
     }
 
+    /// Adds a validator with its evaluated arguments to a node, unless the node has an equal one.
+    /// The validator runs when the node settles.
     pub(super) fn add_validator(
         &mut self,
         node: Node,
@@ -47,6 +51,7 @@ impl Evaluator {
         {
             self.unify_kinds(node, parameter.kinds, conjunct.expr)?;
         }
+
         for index_of_other in 0..self
             .graph
             .state(node)
@@ -64,6 +69,7 @@ impl Evaluator {
                 return Ok(());
             }
         }
+
         self.graph.state_mut(node).validators.push(Validator {
             opens: None,
             expr: conjunct.expr,
@@ -118,6 +124,8 @@ impl Evaluator {
         )
     }
 
+    /// Calls a validator with `value` as its first argument and `rest` after that. Returns the
+    /// failure, if it refuses the value.
     fn run_validator(
         &mut self,
         function: FunctionId,
@@ -153,6 +161,7 @@ impl Evaluator {
         if self.graph.node(node).bottom != BottomId::NONE {
             return Ok(());
         }
+
         for validator in validators {
             let Check::Call(function, arguments) = &validator.check else {
                 if self.graph.node(node).scalar.is_none() && !self.graph.is_composite(node) {
@@ -165,6 +174,7 @@ impl Evaluator {
                 }
                 continue;
             };
+
             let value = match self.graph.node(node).scalar {
                 Some(scalar) => self.graph.scalars.value(scalar),
                 None if self.graph.is_composite(node) => {
@@ -180,6 +190,7 @@ impl Evaluator {
                 }
                 None => continue,
             };
+
             self.budget.charge(value.size());
             if let Some(failure) = self.run_validator(*function, value, arguments, node)? {
                 let (code, text) = match failure {
@@ -193,6 +204,7 @@ impl Evaluator {
                         ));
                     }
                 };
+
                 let name = match self.program.code.function(*function).copied() {
                     Some((package, function)) => format!(
                         "{package}.{}{}",

@@ -33,6 +33,7 @@ pub(super) enum ChoicePosition {
 }
 
 impl Evaluator {
+    /// Makes a choice unknown if a missing input, a mistake or unfinished code would decide it.
     /// Call this once all forks are evaluated. Returns whether the node has become unknown.
     pub(super) fn withhold_choice(
         &mut self,
@@ -53,6 +54,7 @@ impl Evaluator {
         {
             return Ok(false);
         }
+
         let has_length = list.is_some_and(|list| list.length.is_some());
         let (survivors, failed): (Vec<Node>, Vec<Node>) = forks
             .live
@@ -67,6 +69,9 @@ impl Evaluator {
         if survivors.is_empty() && !self.graph.has(node, Flags::FORKED) {
             return Ok(false);
         }
+
+        // Look for a reason not to trust the choice. If a default has survived, the branches that
+        // are marked as not the default have no say.
         let has_mode = |graph: &Graph, fork, mode| {
             last_choice(graph, fork).is_some_and(|own| own.mode == mode)
         };
@@ -93,6 +98,7 @@ impl Evaluator {
                 }
             }
         }
+
         if trace.is_none()
             && input.is_none()
             && !survivors.is_empty()
@@ -101,6 +107,8 @@ impl Evaluator {
         {
             trace = Some(self.record_unfinished(node, branch, unfinished));
         }
+
+        // The choice around a fork has to know that the fork's own choice is withheld.
         if !survivors.is_empty() && last_choice(&self.graph, node).is_some() {
             self.missing
                 .withheld
@@ -110,6 +118,8 @@ impl Evaluator {
         let Some(trace) = trace.or_else(|| Some(self.trace_of_input(input?, at))) else {
             return Ok(false);
         };
+
+        // Leave all disjunctions of the node undecided, as skipped code.
         let state = self.graph.state_mut(node);
         state.forks = None;
         let others = std::mem::take(&mut state.disjunctions).into_iter();
@@ -151,8 +161,8 @@ impl Evaluator {
         Ok(())
     }
 
-    /// The missing input that has made a fork incomplete. A field that only the branch requires does
-    /// not count, since leaving it out is a way to choose another.
+    /// The missing input that has made a fork incomplete. A field that only the branch requires
+    /// does not count, since leaving it out is a way to choose another.
     fn input_of_fork(&mut self, fork: Node) -> Run<Option<Node>> {
         match self.input_behind(error_of(&self.graph, fork)) {
             Some(input)
@@ -178,6 +188,7 @@ impl Evaluator {
                 .default_node(graph.deref(node))
                 .unwrap_or(graph.deref(node))
         };
+
         while let Some((own, other)) = pairs.pop() {
             let data = graph.node(value(own));
             let other = other.map(value);
@@ -203,6 +214,7 @@ impl Evaluator {
             return Ok(None);
         };
         let trace = self.record_mistake(node, branch, mistake);
+
         let is_conflict = |eval: &Self, own| {
             let variant = eval.variant(branch, fork, survivors);
             variant.mistake_in(eval.graph.node(own).bottom).is_none()
@@ -277,6 +289,8 @@ impl Evaluator {
         }
     }
 
+    /// Records the error of an unfinished variant, once for each place and kind of position.
+    /// Returns the trace for the values that it makes unknown.
     fn record_unfinished(&mut self, node: Node, branch: ExprId, unfinished: Unfinished) -> TraceId {
         let position = if self.graph.has(node, Flags::TEMPLATE) {
             ChoicePosition::Template
@@ -294,6 +308,7 @@ impl Evaluator {
         if let Some((_, trace)) = self.missing.unfinished.get(&key) {
             return *trace;
         }
+
         let mut error = self.report().diagnostic(unfinished.error);
         if let Some(at) = at {
             error = error.at(at, "so this variant cannot be chosen");
@@ -308,6 +323,7 @@ impl Evaluator {
                 "{remedy}; if you want another variant, set a field that conflicts with this one"
             );
         }
+
         if unfinished.obstacle == Obstacle::Value {
             self.missing.completable.insert(self.effects.causes.len());
         }
@@ -326,6 +342,8 @@ impl Evaluator {
         }
     }
 
+    /// Records the error of an invalid variant, once for each place. Returns the trace for the
+    /// values that it makes unknown.
     fn record_mistake(&mut self, node: Node, branch: ExprId, mistake: BottomId) -> TraceId {
         let place = self
             .graph
@@ -334,6 +352,7 @@ impl Evaluator {
         if let Some((_, trace)) = self.missing.mistakes.get(&place) {
             return *trace;
         }
+
         let mut error = self.report().diagnostic(mistake);
         let at = spans::of_expr(&self.graph, branch);
         if at != NOWHERE {
@@ -344,6 +363,7 @@ impl Evaluator {
         trace
     }
 
+    /// Remembers a disjunction that a struct has met, for [`Self::invalid_variants`].
     pub(super) fn note_choice(&mut self, node: Node, disjunction: Conjunct) {
         if self.missing.is_active
             && self.graph.node(node).kinds.intersects(Kinds::STRUCT)
@@ -373,6 +393,7 @@ impl Evaluator {
                     Expr::Struct(_) | Expr::Unify(_) => Label::NONE,
                     _ => continue,
                 };
+
                 let other = other.get_or_insert_with(|| self.without_loops());
                 let env = other.without_inputs(&self.graph, *env);
                 let probe = other.sealed_template(label);
@@ -387,6 +408,7 @@ impl Evaluator {
                 }
             }
         }
+
         let all = std::iter::once(self)
             .chain(&other)
             .flat_map(|eval| eval.missing.mistakes.values());
@@ -413,6 +435,9 @@ impl Evaluator {
                 .regular(self.graph.scalars.texts.get(label.text()));
             other.graph.exempt_fields.push(label);
         }
+
+        // Expanding the root declares its plain fields. Whatever would have to be computed is
+        // dropped.
         let _ = other.expand(ROOT);
         let tasks = other
             .graph
@@ -424,7 +449,8 @@ impl Evaluator {
         other
     }
 
-    /// Rebuilds an environment of another graph, with nothing in its scopes but that of the package.
+    /// Rebuilds an environment of the graph `from` in this evaluator. The scopes of packages keep
+    /// their fields, and all other scopes are empty.
     fn without_inputs(&mut self, from: &Graph, env: FrameId) -> FrameId {
         let frames = std::iter::successors(Some(env), |env| Some(from.frame(*env).up));
         let frames: Vec<_> = frames.take_while(|env| *env != FrameId::NONE).collect();
@@ -441,6 +467,7 @@ impl Evaluator {
         })
     }
 
+    /// Creates an empty, sealed node below the root that is none of its arcs.
     fn sealed_template(&mut self, label: Label) -> Node {
         let node = self.graph.new_node(ROOT, label, Presence::Member);
         self.graph.set(node, Flags::FORCE_SEALED);
@@ -448,10 +475,13 @@ impl Evaluator {
     }
 }
 
+/// The branch that was chosen last on the way to a fork.
 fn last_choice(graph: &Graph, fork: Node) -> Option<ChosenBranch> {
     graph.state(fork)?.choices.last().copied()
 }
 
+/// The error that fails a fork: a final error at any depth, or else any error of the fork or of its
+/// direct fields.
 fn error_of(graph: &Graph, fork: Node) -> BottomId {
     match graph.final_error_in(fork) {
         BottomId::NONE => errors::in_members(graph, fork),

@@ -28,7 +28,7 @@ pub enum ErrorCode {
 }
 
 impl ErrorCode {
-    /// Whether nothing can resolve it.
+    /// Whether the error stays, whatever else is unified with the value or becomes known.
     pub fn is_final(self) -> bool {
         !matches!(self, Self::Incomplete | Self::Cycle)
     }
@@ -72,7 +72,7 @@ pub(crate) enum Reason {
 }
 
 impl Reason {
-    /// The bytes that it holds on the heap.
+    /// The bytes that the reason holds on the heap.
     pub fn size(&self) -> usize {
         match self {
             Self::Text(text)

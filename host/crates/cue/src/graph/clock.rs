@@ -11,7 +11,7 @@ use super::sets::SetId;
 use super::store::Graph;
 use crate::Node;
 
-/// The answers that something needs, and the time by which it has them.
+/// The answers that a value or a task needs, and the logical time by which they have all arrived.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct Clock {
     pub answers: SetId,
@@ -94,8 +94,9 @@ impl Time {
         }
     }
 
-    /// When a task finishes, given the first pass that it can run in (`self`), when it was made,
-    /// when its inputs are complete, and whether it `waits` for a further answer.
+    /// Computes the time at which a task finishes. `self` has the first pass that the task can run
+    /// in, `made` is when the task was created, and `inputs` is when everything that it reads is
+    /// complete. `waits` says whether the task needs an answer that its creation did not need.
     pub fn finish(mut self, made: Self, inputs: Self, waits: bool) -> Self {
         if waits {
             let round = inputs.round.max(made.round + 1);
@@ -119,6 +120,9 @@ impl Time {
                 }
             }
         }
+
+        // If the task needs the result of a later task of its own node, it has to wait for a pass
+        // after that task.
         // It needs the result of another task of its node, whose turn comes after its own.
         if (inputs.round, inputs.node) == (self.round, self.node) && inputs > self {
             self.wake = inputs.wake;
@@ -130,7 +134,8 @@ impl Time {
         self
     }
 
-    /// The first pass from `earliest` on that runs this kind of task.
+    /// The first pass from `earliest` on that runs this kind of task. References and declarations
+    /// take turns, so the result has the same parity as `self.pass`.
     fn pass_from(self, earliest: u32) -> u32 {
         self.pass.max(earliest + (earliest ^ self.pass) % 2)
     }

@@ -50,6 +50,7 @@ pub(crate) enum Datum {
 /// One scope of an environment, linked to the enclosing one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Frame {
+    /// The enclosing scope.
     pub up: FrameId,
     pub node: Node,
     pub label: Label,
@@ -120,11 +121,14 @@ pub(crate) enum Hosted {
 /// A link in the list of references that a conjunct came through.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Reference {
+    /// The node that the reference has resolved to.
     pub target: Node,
+    /// The node that has followed the reference.
     pub at: Node,
     pub expr: ExprId,
     /// The level of the referring node.
     pub level: u32,
+    /// The reference that the conjunct came through before this one.
     pub next: ReferenceId,
 }
 

@@ -53,6 +53,7 @@ pub(crate) struct Pattern {
 pub(crate) enum Matcher {
     Kinds(Kinds),
     Text(Text),
+    /// A regular expression, and whether a label has to match it (`=~`) or must not (`!~`).
     Regex(Arc<Regex>, bool),
     Node(Node),
 }

@@ -29,6 +29,7 @@ pub(crate) enum Skipped {
 }
 
 impl Skipped {
+    /// Whether `arc` is one of the fields that stay unevaluated.
     pub(crate) fn covers(self, graph: &Graph, arc: Node) -> bool {
         let label = graph.node(arc).label;
         match self {
@@ -51,20 +52,26 @@ pub(crate) struct Copies {
 }
 
 impl Copies {
+    /// The nodes of which some fields were left unevaluated.
     pub(crate) fn into_nodes(self) -> impl DoubleEndedIterator<Item = Node> {
         self.originals.into_keys().chain(self.reordered).map(Node)
     }
 
+    /// The node that `node` is a skipped copy of, or else `node` itself.
     fn original(&self, graph: &Graph, node: Node) -> Node {
         let node = graph.deref(node);
         let original = sole_reference(graph, node).and_then(|_| self.originals.get(&node.0));
         original.map_or(node, |original| graph.deref(*original))
     }
 
+    /// Decides which fields of a settled node can stay unevaluated, and records the decision.
     fn skip(&mut self, graph: &Graph, node: Node) -> Skipped {
         // A node settles again if it gets another conjunct.
         self.originals.remove(&node.0);
         self.reordered.remove(&node.0);
+
+        // The data in a reordered copy is treated like that copy. Any other node has to be a mere
+        // reference to a finished value.
         let data = graph.node(node);
         if !self.reordered.contains(&data.parent.0) {
             let Some(reference) = sole_reference(graph, node) else {
@@ -77,17 +84,20 @@ impl Copies {
             {
                 return Skipped::Nothing;
             }
+
             let has_braces = data.conjuncts.iter().any(|own| own.expr != reference.expr);
             if !has_braces && !graph.is_definition(node) {
                 self.originals.insert(node.0, original);
                 return Skipped::All;
             }
         }
+
         self.reordered.insert(node.0);
         Skipped::AllButData
     }
 
-    /// Whether everything at and below a node is settled and valid. Definitions may be incomplete.
+    /// Whether everything at and below `top` is settled and valid. Definitions may be incomplete.
+    /// Also returns false once the allowance of [`SKIPPED_PER_NODE`] is used up.
     fn is_finished(&mut self, graph: &Graph, top: Node) -> bool {
         let mut open = vec![top];
         while let Some(node) = open.pop() {
@@ -101,6 +111,7 @@ impl Copies {
             {
                 return false;
             }
+
             self.inspected += data.arcs.len();
             let skipped = if !data.arcs.is_empty() && self.reordered.contains(&node.0) {
                 Skipped::AllButData
@@ -129,7 +140,8 @@ impl Graph {
         skipped
     }
 
-    /// The node that holds the evaluated fields of this one.
+    /// The node that holds the evaluated fields of `node`: its original if it is a skipped copy, or
+    /// else the node itself.
     pub(crate) fn original(&self, node: Node) -> Node {
         match &self.copies {
             Some(copies) => copies.original(self, node),

@@ -51,6 +51,7 @@ pub(crate) struct DefaultMark {
 }
 
 impl DefaultMark {
+    /// Whether the disjunction is inside a branch of another disjunction.
     pub fn is_nested(&self) -> bool {
         self.within != ExprId::NONE
     }

@@ -7,6 +7,7 @@ use super::tasks::{Task, TaskCode};
 use super::waits::{Reader, Wait};
 use crate::{Map, Node, QuestionId, Set};
 
+/// What unfinished tasks wait for, and which settled nodes may still change.
 #[derive(Default)]
 pub(crate) struct Finality {
     /// See [`Session::track_skipped_code`](crate::session::Session::track_skipped_code).
@@ -14,9 +15,11 @@ pub(crate) struct Finality {
     /// Nodes that may settle although a waiting task could still change them, because that task
     /// waits for them. This does not extend to their fields.
     pub released: Set<Node>,
-    /// All parts that a reader needs, by the one that it waits for.
+    /// If a reader needs many unfinished parts, it waits for only one of them. This has all the
+    /// parts, by the reader and the wait that was chosen.
     pub parts: Map<(Reader, Wait), Vec<Wait>>,
-    /// The same for a reader that only looks for errors, with the node in which it does.
+    /// Like `parts`, for a reader that only looks for errors. Each entry also has the node that is
+    /// searched.
     pub searches: Map<(Reader, Wait), (Node, Vec<Wait>)>,
     /// Unsettled structs and lists that have received the answers that they are unified with.
     pub answered: Set<Node>,
@@ -32,11 +35,13 @@ impl Finality {
         self.waits.get(&key).copied()
     }
 
+    /// Records what a task has stopped at, in place of its previous wait.
     pub fn set_wait(&mut self, node: Node, task: Task, wait: Wait) {
         let key = (node, task.code(), task.env(), task.info());
         self.waits.insert(key, wait);
     }
 
+    /// The number of entries in the maps and sets, for the estimate of memory.
     pub fn entries(&self) -> usize {
         self.waits.len()
             + self.released.len()
@@ -55,6 +60,8 @@ impl Graph {
         }
     }
 
+    /// Whether a node may settle although a waiting task could still change it. See
+    /// [`Finality::released`].
     #[inline]
     pub(crate) fn is_released(&self, node: Node) -> bool {
         !self.finality.released.is_empty() && self.find_released(node)

@@ -14,7 +14,7 @@ use crate::program::StructId;
 const WIDE_FROM: usize = 32;
 
 impl Graph {
-    /// Whether a literal has been unified with a node in this environment.
+    /// Whether a struct literal has already been unified with a node in the environment `env`.
     pub(crate) fn has_literal(&self, node: Node, literal: StructId, env: FrameId) -> bool {
         let structs = &self.node(node).structs;
         if structs.len() < WIDE_FROM {
@@ -37,6 +37,8 @@ impl Graph {
         if conjuncts.len() < WIDE_FROM {
             return conjuncts.contains(&conjunct);
         }
+
+        // Bring the index up to date with the conjuncts that were added since the last call.
         let wide = self.wide.entry(node).or_default();
         let already_indexed = std::mem::replace(&mut wide.indexed, conjuncts.len());
         let new = conjuncts.get(already_indexed..).unwrap_or_default();
@@ -47,7 +49,8 @@ impl Graph {
         is_there
     }
 
-    /// Adds a literal with the frame that it pushed.
+    /// Adds a struct literal to a node, with the frame that the literal has pushed. Keeps the index
+    /// of a wide node up to date.
     pub(crate) fn push_literal(
         &mut self,
         node: Node,
@@ -60,6 +63,7 @@ impl Graph {
             .code()
             .struct_literal(literal)
             .is_some_and(|structure| !structure.constraints.is_empty());
+
         let NodeData {
             structs,
             has_constraints,
@@ -78,6 +82,9 @@ impl Graph {
         if count < WIDE_FROM {
             return;
         }
+
+        // A node that has just become wide indexes all its literals. After that, only the new
+        // literal is missing from the index.
         let mut wide = self.wide.remove(&node).unwrap_or_default();
         let first = if count == WIDE_FROM { 0 } else { count - 1 };
         for (at, StructInfo { literal, frame, .. }) in
@@ -100,8 +107,8 @@ impl Graph {
         self.node(node).structs.len() >= WIDE_FROM
     }
 
-    /// The n-th literal of a node. Of a wide node, only literals with optional or required fields
-    /// count.
+    /// The literal of a node at `index`. If the node `is_wide`, only literals with optional or
+    /// required fields are counted, so that a search for constraints skips the others.
     pub(crate) fn constraining_literal(
         &self,
         node: Node,

@@ -23,20 +23,24 @@ pub(crate) enum Phase {
     Settled,
 }
 
-/// A node.
+/// The data of a node: a field, an element, a `let` or an operand.
 #[derive(Clone, Debug)]
 pub(crate) struct NodeData {
     pub parent: Node,
     pub label: Label,
     pub conjuncts: SmallVec<[Conjunct; 2]>,
+    /// Its fields and elements.
     pub arcs: ThinVec<Node>,
-    /// The struct literals in it: literal, the frame that it pushed, info.
+    /// The struct literals that were unified with the node.
     pub structs: ThinVec<StructInfo>,
     pub scalar: Option<Scalar>,
     pub state: Option<Box<NodeState>>,
+    /// How many of `conjuncts` have been unified so far.
     pub processed: u32,
+    /// Its error, or `BottomId::NONE`.
     pub bottom: BottomId,
     pub trace: TraceId,
+    /// The fork that has replaced it, or `NO_NODE`.
     pub forward: Node,
     pub flags: Flags,
     /// The number of ancestors.
@@ -44,7 +48,7 @@ pub(crate) struct NodeData {
     pub kinds: Kinds,
     pub phase: Phase,
     pub presence: Presence,
-    /// The bits of the labels of its arcs, which end most searches for a label that it lacks.
+    /// One bit for the label of each arc. This lets most searches for a missing label end at once.
     pub(super) label_bits: u16,
     /// Whether one of its literals has optional or required fields.
     pub has_constraints: bool,
@@ -84,7 +88,7 @@ impl NodeData {
 pub(super) struct WideIndex {
     /// Each literal with its environment.
     pub(super) literals: Set<(StructId, FrameId)>,
-    /// The positions of those with optional or required fields.
+    /// The positions of the literals that have optional or required fields.
     pub(super) constraining: Vec<u32>,
     /// The node's first `indexed` conjuncts, if it has many.
     pub(super) conjuncts: Set<Conjunct>,

@@ -17,11 +17,13 @@ use crate::{Map, Node};
 const INDEXED_ARCS: usize = 13;
 
 impl Graph {
+    /// The root node of a package. It is created on first use, with one conjunct for each file.
     pub(crate) fn package_root(&mut self, package: PackageId) -> Node {
         let index = package.0 as usize;
         if let Some(Some(node)) = self.roots.get(index) {
             return *node;
         }
+
         let node = self.new_node(NO_NODE, Label::NONE, Presence::Member);
         if package != PackageId::MAIN {
             self.node_mut(node).flags |= Flags::TEMPLATE;
@@ -29,6 +31,7 @@ impl Graph {
         if let Some(slot) = self.roots.get_mut(index) {
             *slot = Some(node);
         }
+
         let program = Arc::clone(self.program());
         let files = program
             .packages
@@ -42,6 +45,8 @@ impl Graph {
         node
     }
 
+    /// Creates a node without conjuncts, which inherits some flags of its parent. This does not add
+    /// it to the arcs of the parent: see [`Self::push_arc`].
     pub(crate) fn new_node(&mut self, parent: Node, label: Label, presence: Presence) -> Node {
         let mut flags = Flags::empty();
         let mut level = 0;
@@ -57,6 +62,7 @@ impl Graph {
         {
             flags |= Flags::TEMPLATE;
         }
+
         growth::push(
             &mut self.nodes,
             NodeData {
@@ -69,7 +75,8 @@ impl Graph {
         Node(self.nodes.len() as u32 - 1)
     }
 
-    /// A sealed node that unifies some data. It is not an arc of its parent.
+    /// Creates a sealed node with one conjunct for each datum. The node is not an arc of its
+    /// parent.
     pub(crate) fn new_anonymous(
         &mut self,
         parent: Node,
@@ -97,6 +104,7 @@ impl Graph {
         self.nodes.get(node.0 as usize).unwrap_or(&self.absent)
     }
 
+    /// The data of a node, for writing. An id that is out of range gives the root.
     pub(crate) fn node_mut(&mut self, node: Node) -> &mut NodeData {
         let index = if (node.0 as usize) < self.nodes.len() {
             node.0 as usize
@@ -106,10 +114,12 @@ impl Graph {
         &mut self.nodes[index]
     }
 
+    /// The extra state of a node, if it has needed any.
     pub(crate) fn state(&self, node: Node) -> Option<&NodeState> {
         self.node(node).state.as_deref()
     }
 
+    /// The extra state of a node, which is allocated if the node has none yet.
     #[inline]
     pub(crate) fn state_mut(&mut self, node: Node) -> &mut NodeState {
         if self.node(node).state.is_none() {
@@ -125,6 +135,7 @@ impl Graph {
         Box::default()
     }
 
+    /// Whether a node has any of the given flags.
     pub(crate) fn has(&self, node: Node, flag: Flags) -> bool {
         self.node(node).flags.intersects(flag)
     }
@@ -154,6 +165,7 @@ impl Graph {
         }
     }
 
+    /// Follows `forward` to its end, for at most 64 links.
     #[inline(never)]
     fn last_fork(&self, mut node: Node) -> Node {
         for _ in 0..64 {
@@ -172,10 +184,13 @@ impl Graph {
         if data.label_bits & label_bit(label) == 0 {
             return None;
         }
+
         let has_label = |arc: &Node| self.node(*arc).label == label;
         if data.arcs.len() < INDEXED_ARCS {
             return data.arcs.iter().copied().find(has_label);
         }
+
+        // An element usually stands at the position of its index, and is then not in the map.
         if label.is_index()
             && let Some(element) = data
                 .arcs
@@ -189,7 +204,7 @@ impl Graph {
         data.arcs.get(*at as usize).copied()
     }
 
-    /// Attaches the attributes of a field.
+    /// Attaches the attributes of a declaration to its field, and sets the flags that they ask for.
     pub(crate) fn add_attributes(&mut self, arc: Node, attributes: &Arc<[Text]>) {
         let state = self.state_mut(arc);
         if state
@@ -200,6 +215,7 @@ impl Graph {
             return;
         }
         state::push_lean(&mut state.attributes, Arc::clone(attributes));
+
         if self.has_attribute(attributes, "@reference()") {
             self.set(arc, Flags::REFERENCE);
         }
@@ -208,13 +224,15 @@ impl Graph {
         }
     }
 
+    /// Whether one of the attributes has exactly the text `wanted`.
     pub(crate) fn has_attribute(&self, attributes: &[Text], wanted: &str) -> bool {
         attributes
             .iter()
             .any(|text| &**self.scalars.texts.get(*text) == wanted)
     }
 
-    /// Sets the error of a node. The first final error is kept.
+    /// Sets the error of a node. An earlier error is kept, unless it is incomplete and the new
+    /// error is final.
     pub(crate) fn fail(&mut self, node: Node, bottom: BottomId) {
         if !self.code_of(bottom).is_final() {
             self.last_incomplete = Some((node, bottom));
@@ -232,12 +250,12 @@ impl Graph {
         self.last_incomplete.take()
     }
 
-    /// Whether a node is another one, or below it.
+    /// Whether `node` is `above` itself or one of its descendants.
     pub(crate) fn is_at_or_below(&self, node: Node, above: Node) -> bool {
         self.ancestors(node).any(|at| at == above)
     }
 
-    /// The labels that lead from a node to one below it.
+    /// The labels that lead from `above` down to its descendant `node`.
     pub(crate) fn labels_below(&self, above: Node, node: Node) -> Vec<Label> {
         let mut labels: Vec<Label> = self
             .ancestors(node)
@@ -253,7 +271,7 @@ impl Graph {
         self.node_mut(node).state.take_if(|state| state.shed());
     }
 
-    /// The field of a node, if it is there.
+    /// The field of a node with this label, unless it is missing or only optional or required.
     pub(crate) fn field(&self, node: Node, label: Label) -> Option<Node> {
         let node = self.deref(node);
         self.find_arc(node, label)
@@ -261,7 +279,7 @@ impl Graph {
             .map(|arc| self.deref(arc))
     }
 
-    /// The regular field of a name, if it is there.
+    /// Like [`Self::field`], for the name of a regular field.
     pub(crate) fn member(&self, node: Node, name: &str) -> Option<Node> {
         self.field(node, Label::regular(self.scalars.texts.find(name)?))
     }
@@ -270,7 +288,7 @@ impl Graph {
         self.nodes.len()
     }
 
-    /// The package whose root a node is.
+    /// The package that has `node` as its root, if any.
     pub(crate) fn package_of(&self, node: Node) -> Option<&LoweredPackage> {
         self.program()
             .packages

@@ -100,7 +100,8 @@ impl Occurrences {
         occurrence
     }
 
-    /// The first occurrence by which the same literal embedded this target.
+    /// Returns the first occurrence by which the literal around `occurrence` has embedded `target`.
+    /// If there is none yet, `occurrence` becomes the first.
     pub(crate) fn embedding(&mut self, occurrence: OccurrenceId, target: Node) -> OccurrenceId {
         let literal = self.get(occurrence).parent;
         *self
@@ -144,6 +145,8 @@ impl Occurrences {
         self.get(id).scope_depth > 0
     }
 
+    /// Appends an occurrence below `parent`, and derives its depths and its nearest closing
+    /// occurrence from those of the parent.
     fn add(
         &mut self,
         parent: OccurrenceId,
@@ -153,6 +156,7 @@ impl Occurrences {
     ) -> OccurrenceId {
         let id = self.entries.next_id();
         let above = self.entries.get(parent).copied();
+
         let nearest = if closing == Closing::No {
             above.map_or(OccurrenceId::NONE, |above| above.nearest)
         } else {
@@ -164,11 +168,14 @@ impl Occurrences {
         } else {
             above.map_or(0, |above| above.embedding_depth)
         };
+
+        // The outermost scope counts, so a scope further up takes precedence.
         let scope_depth = match above {
             Some(above) if above.scope_depth > 0 => above.scope_depth,
             _ if is_scope => depth,
             _ => 0,
         };
+
         let in_reopening = matches!(closing, Closing::Opened | Closing::Again(_))
             || above.is_some_and(|above| above.in_reopening);
         self.has_reopening |= in_reopening;
@@ -212,6 +219,7 @@ impl Occurrences {
             && !data.embedded
     }
 
+    /// Whether `above` is `below` itself or one of the occurrences around it.
     pub(crate) fn is_ancestor(&self, above: OccurrenceId, below: OccurrenceId) -> bool {
         let limit = self.get(above).depth;
         let mut at = below;
@@ -247,15 +255,16 @@ impl Occurrences {
         one
     }
 
-    /// Whether a definition that is referred to from an occurrence would accept evidence from
-    /// another.
+    /// Whether a definition that is referred to from `occurrence` would accept a field that is
+    /// declared in `evidence`, although `evidence` is outside of `occurrence`.
     pub(crate) fn would_accept(&self, occurrence: OccurrenceId, evidence: OccurrenceId) -> bool {
         occurrence != evidence
             && !self.is_ancestor(occurrence, evidence)
             && self.accepts_evidence(occurrence, evidence)
     }
 
-    /// Whether evidence from one occurrence is accepted by a requirement.
+    /// Whether the closed struct of `requirement` allows a field that is declared in the occurrence
+    /// `evidence`. See [`crate::rules::closedness`].
     pub(crate) fn accepts_evidence(
         &self,
         requirement: OccurrenceId,
@@ -271,6 +280,10 @@ impl Occurrences {
         if embedding_depth == 0 {
             return self.is_ancestor(requirement, evidence);
         }
+
+        // Both occurrences climb to their common ancestor. The evidence is accepted if the
+        // requirement is that ancestor, or if the last step up from the requirement is an
+        // embedding.
         // Both climb to their common ancestor. What counts is the last step from the requirement,
         // if there is one.
         let mut low = requirement;
@@ -295,6 +308,7 @@ impl Occurrences {
             depth -= 1;
         }
         self.visits.add((start - 2 * depth) as usize);
+
         // As in `cue`, an embedded value also admits whatever else the outermost scope around it
         // contains.
         is_accepted || scope_depth > 0 && (scope_depth..embedding_depth).contains(&depth)

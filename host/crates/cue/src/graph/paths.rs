@@ -7,6 +7,8 @@ use super::store::Graph;
 use crate::Node;
 use crate::intern::{Label, LabelKind, is_identifier};
 
+/// A label as it is written in a path: in quotes if necessary, and with its package if it is a
+/// hidden label of an imported package.
 pub(crate) fn label_text(graph: &Graph, label: Label) -> String {
     match label.kind() {
         LabelKind::Index => label.id().to_string(),
@@ -37,12 +39,15 @@ pub(crate) fn label_text(graph: &Graph, label: Label) -> String {
     }
 }
 
+/// The path from the root to a node, such as `a.b[0]`. Operands and `let`s have no label, and are
+/// left out.
 pub(crate) fn path(graph: &Graph, node: Node) -> String {
     let labels: Vec<Label> = graph
         .ancestors(node)
         .take(10_000)
         .map(|at| graph.node(at).label)
         .collect();
+
     let mut out = String::new();
     for label in labels.into_iter().rev() {
         match label.kind() {

@@ -226,7 +226,7 @@ impl Scalars {
         }
     }
 
-    /// A scalar from a value that is one.
+    /// Converts a value to a scalar. Returns `None` for any other kind of value.
     pub(crate) fn value_scalar(&mut self, value: &Value) -> Option<Scalar> {
         Some(match value {
             Value::Null => Scalar::Null,

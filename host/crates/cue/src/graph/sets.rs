@@ -40,10 +40,12 @@ impl Default for Sets {
 }
 
 impl Sets {
+    /// The root of the trie of a set.
     fn tree(&self, set: SetId) -> Trie {
         self.trees.get(set.0 as usize).copied().unwrap_or_default()
     }
 
+    /// The id of a trie, which is stored if it is new.
     fn intern(&mut self, tree: Trie) -> SetId {
         *self.ids.entry(tree).or_insert_with(|| {
             self.trees.push(tree);
@@ -61,6 +63,7 @@ impl Sets {
         })
     }
 
+    /// Joins two sets that differ in bit `height - 1`. This is the reverse of [`Self::halves`].
     fn join_halves(&mut self, height: u32, halves: [SetId; 2]) -> SetId {
         match halves {
             [half, EMPTY] | [EMPTY, half] => half,
@@ -110,6 +113,7 @@ impl Sets {
         if one == EMPTY {
             return other;
         }
+
         let height = self.union_height(one, other);
         let [left, right] = self.halves(one, height);
         let [other_left, other_right] = self.halves(other, height);
@@ -125,7 +129,8 @@ impl Sets {
         self.difference(part, whole, 0, &mut Vec::new())
     }
 
-    /// Adds the members of `one` that `other` lacks. Returns false once there are more than `most`.
+    /// Appends the members of `one` that `other` lacks to `found`, in ascending order. Stops and
+    /// returns false once `found` has more than `most` entries.
     pub(crate) fn difference(
         &self,
         one: SetId,
@@ -136,6 +141,7 @@ impl Sets {
         if one == other || one == EMPTY {
             return true;
         }
+
         let height = if other == EMPTY {
             self.tree(one).height
         } else {
@@ -145,23 +151,26 @@ impl Sets {
             found.push(self.tree(one).member);
             return found.len() <= most;
         }
+
         let [left, right] = self.halves(one, height);
         let [other_left, other_right] = self.halves(other, height);
         self.difference(left, other_left, most, found)
             && self.difference(right, other_right, most, found)
     }
 
-    /// The members that have a bit set. No member may have a higher one.
+    /// The members in which `bit` is set, in ascending order. No member of `set` may have a higher
+    /// bit.
     pub(crate) fn members_from_bit(&self, set: SetId, bit: u32) -> Vec<u32> {
         self.members(self.with_bit(set, bit))
     }
 
-    /// The same as a set.
+    /// The subset of the members in which `bit` is set. No member of `set` may have a higher bit.
     pub(crate) fn with_bit(&self, set: SetId, bit: u32) -> SetId {
         self.halves(set, bit + 1)[1]
     }
 
-    /// The members that do not have a bit set. No member may have a higher one.
+    /// The subset of the members in which `bit` is not set. No member of `set` may have a higher
+    /// bit.
     pub(crate) fn below_bit(&self, set: SetId, bit: u32) -> SetId {
         self.halves(set, bit + 1)[0]
     }

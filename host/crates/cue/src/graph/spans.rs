@@ -34,7 +34,8 @@ pub(crate) fn of_task(graph: &Graph, task: TaskCode) -> Span {
     }
 }
 
-/// The span of the label whose value is the conjunct; otherwise that of the conjunct.
+/// The span of the label that declares `conjunct` as the value of the field `arc`. Falls back to
+/// the span of the conjunct if there is no such label.
 pub(crate) fn of_field(graph: &Graph, arc: Node, conjunct: Conjunct) -> Span {
     let label = graph.node(arc).label;
     let structs = &graph.node(graph.node(arc).parent).structs;
@@ -44,6 +45,8 @@ pub(crate) fn of_field(graph: &Graph, arc: Node, conjunct: Conjunct) -> Span {
         }
         _ => None,
     };
+
+    // The binary search can miss, and then all declarations of the parent are scanned.
     let span = match declaration_of(graph, structs, conjunct) {
         Some(Declared::Dynamic { .. } | Declared::Pattern { .. }) => None,
         found => found.and_then(label_span).or_else(|| {
@@ -73,6 +76,7 @@ fn declaration_of<'g>(
             .comprehension(ComprehensionId(*id))
             .map_or(ExprId::NONE, |comprehension| comprehension.value),
     };
+
     // A field with an alias has a frame of its own, inside that of its literal.
     [conjunct.env, graph.frame(conjunct.env).up]
         .into_iter()

@@ -38,13 +38,17 @@ pub(crate) struct NodeState {
     pub bounds: ThinVec<Bound>,
     pub patterns: ThinVec<Pattern>,
     pub list: Option<Box<ListShape>>,
+    /// The disjunctions that are not decided yet.
     pub disjunctions: ThinVec<Conjunct>,
+    /// The values that are left of its disjunctions, each with whether it is a default.
     pub disjuncts: ThinVec<(Disjunct, bool)>,
     /// The default marks of decided disjunctions.
     pub decided: ThinVec<DefaultMark>,
     /// The chosen branch of each decided disjunction.
     pub chosen: ThinVec<ChosenBranch>,
+    /// The closing occurrences that each of its fields needs evidence for.
     pub requirements: ThinVec<OccurrenceId>,
+    /// The references that it has followed.
     pub origins: ThinVec<Followed>,
     rare: Option<Box<RareState>>,
 }
@@ -53,17 +57,23 @@ pub(crate) struct NodeState {
 /// the first write.
 #[derive(Clone, Debug)]
 pub(crate) struct RareState {
+    /// What the node waits for.
     pub waits: ThinVec<Wait>,
+    /// The nodes that wait for this node.
     pub waiters: ThinVec<Node>,
+    /// The nodes that referred to this node before it was sealed, and so get its later conjuncts
+    /// too.
     pub subscribers: ThinVec<(Node, InfoId)>,
     /// Targets of references that were not sealed when their conjuncts were copied.
     pub sources: ThinVec<Node>,
+    /// The cyclic references that are postponed until the node has another value.
     pub cyclic: ThinVec<Conjunct>,
     pub validators: ThinVec<Validator>,
     /// The expression that names the function which it is.
     pub function: Option<ExprId>,
     /// Branches that are being tried.
     pub forks: Option<Box<Forks>>,
+    /// The positions of its arcs by label, if it has many.
     pub index: Option<Box<Map<Label, u32>>>,
     pub attributes: ThinVec<Arc<[Text]>>,
     pub host: Option<Text>,
@@ -74,6 +84,7 @@ pub(crate) struct RareState {
     pub askable: ThinVec<ConjunctInfo>,
     /// The questions whose answers it has.
     pub asked: ThinVec<QuestionId>,
+    /// The version of this attribute that is unified with the host's answer.
     pub shadow: Option<Node>,
     /// Disjunctions that arrived again through other occurrences.
     pub repeated_disjunctions: ThinVec<Conjunct>,
@@ -113,6 +124,7 @@ impl RareState {
         open: ThinVec::new(),
     };
 
+    /// Whether every field is still empty, so that the state can be freed.
     fn is_unused(&self) -> bool {
         let Self {
             waits,
@@ -137,6 +149,7 @@ impl RareState {
             canonical,
             open,
         } = self;
+
         waits.is_empty()
             && waiters.is_empty()
             && subscribers.is_empty()
@@ -212,8 +225,8 @@ impl NodeState {
         }
     }
 
-    /// Before all tasks run again: forgets the waits if they are so many that they would be noted
-    /// twice.
+    /// Call this before all tasks run again. Forgets the waits if there are more than
+    /// [`Self::add_wait`] searches, because they would otherwise be recorded twice.
     pub fn forget_many_waits(&mut self) {
         if self.waits.len() > RECENT_WAITS {
             self.clear_waits();
@@ -244,6 +257,7 @@ impl NodeState {
             origins,
             rare,
         } = self;
+
         tasks.is_empty()
             && seen.is_empty()
             && bounds.is_empty()

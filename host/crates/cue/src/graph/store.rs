@@ -109,6 +109,7 @@ impl Graph {
         self.frames[env]
     }
 
+    /// The frame that is `up` scopes further out than `env`.
     pub(crate) fn frame_up(&self, env: FrameId, up: u32) -> FrameId {
         let mut env = env;
         for _ in 0..up {
@@ -136,6 +137,7 @@ impl Graph {
         self.infos[info]
     }
 
+    /// Stores an info. If it equals the previous entry, that entry is reused.
     pub(crate) fn push_info(&mut self, info: ConjunctInfo) -> InfoId {
         if self.infos[self.infos.last_id()] == info {
             return self.infos.last_id();
@@ -154,6 +156,7 @@ impl Graph {
         ExprId::datum(self.data.push(datum))
     }
 
+    /// The datum that a conjunct refers to, or `None` if `expr` is code of the program.
     pub(crate) fn datum_of(&self, expr: ExprId) -> Option<&Datum> {
         if let Term::Datum(id) = expr.term() {
             self.data.get(id)
@@ -211,6 +214,7 @@ impl Graph {
         }
     }
 
+    /// Stores an error, with its message truncated if that is too long.
     pub(crate) fn push_bottom(&mut self, mut bottom: BottomData) -> BottomId {
         if let Reason::Text(text)
         | Reason::Uncomputable(text)
@@ -235,7 +239,8 @@ impl Graph {
             .saturating_add(self.occurrences.visits.get())
     }
 
-    /// Takes the counted visits in whole batches. Returns the number of batches.
+    /// Takes the counted visits in whole batches of size `batch`, and leaves the remainder for the
+    /// next call. Returns the number of batches.
     pub(crate) fn take_visits(&self, batch: usize) -> usize {
         let visits = self.visits();
         self.occurrences.visits.set(0);

@@ -24,9 +24,11 @@ enum TaskKey {
     Any,
 }
 
+/// The tasks of one node, by the labels that they may declare and then by their code.
 #[derive(Default)]
 pub(super) struct TaskIndex {
     tasks: Map<TaskKey, BTreeMap<TaskCode, Tasks>>,
+    /// The lengths of all prefixes that occur as keys.
     prefix_lengths: BTreeSet<usize>,
 }
 
@@ -46,6 +48,7 @@ impl Graph {
         }
     }
 
+    /// Adds a task to the index of its node, under each label that it may declare.
     fn index_task(&mut self, node: Node, task: Task) {
         let keys = self.index_keys(task.code());
         self.count_heap(keys.len() * (MAP_ENTRY + size_of::<Task>()));
@@ -61,7 +64,8 @@ impl Graph {
         }
     }
 
-    /// Removes a task. It is found at once if `position` is its own.
+    /// Removes a task from a node and from its index. `position` is a hint: if the task is not
+    /// there, it is searched for.
     pub(crate) fn remove_task(&mut self, node: Node, task: Task, position: usize) {
         let tasks = &mut self.state_mut(node).tasks;
         if tasks.get(position) == Some(&task) {
@@ -69,6 +73,7 @@ impl Graph {
         } else {
             tasks.remove(task)
         }
+
         if !tasks.is_indexed {
             return;
         }
@@ -77,6 +82,7 @@ impl Graph {
             self.task_indexes.remove(&node);
             return;
         }
+
         let keys = self.index_keys(task.code());
         if let Some(index) = self.task_indexes.get_mut(&node) {
             for key in keys {
@@ -90,8 +96,9 @@ impl Graph {
         }
     }
 
-    /// The tasks of a node, without most of those that cannot reach a path below it or that run the
-    /// same code as another. Each that is looked at counts as a visit.
+    /// The tasks of a node that may declare something at `path` below it, and possibly others. If
+    /// the tasks are indexed, only the first of those that run the same code is returned. Each
+    /// returned task counts as a visit.
     pub(crate) fn tasks_near(&self, node: Node, path: &[Label]) -> impl Iterator<Item = &Task> {
         let (all, indexed) = match (self.state(node).map(|state| &state.tasks), path.first()) {
             (Some(tasks), Some(first)) if tasks.is_indexed => {
@@ -99,6 +106,7 @@ impl Graph {
             }
             (all, _) => (all, None),
         };
+
         let alike = indexed.into_iter().flat_map(move |(index, label)| {
             let texts = &self.scalars.texts;
             let lengths = index
@@ -113,13 +121,14 @@ impl Graph {
             keys.filter_map(|key| index.tasks.get(&key))
                 .flat_map(BTreeMap::values)
         });
+
         all.into_iter()
             .flatten()
             .chain(alike.filter_map(|tasks| tasks.first()))
             .inspect(|_| self.count_visits(1))
     }
 
-    /// Whether [`Self::tasks_near`] leaves out others that run the code of this task.
+    /// Whether [`Self::tasks_near`] leaves out other tasks that run the same code as `task`.
     pub(crate) fn stands_for_others(&self, node: Node, task: Task) -> bool {
         self.state(node).is_some_and(|state| state.tasks.is_indexed)
             && self.tasks_running(node, task.code()).len() > 1
@@ -164,6 +173,7 @@ impl Graph {
             Declared::Dynamic { label, .. } => label_prefix(code, *label).map(TaskKey::Prefix),
             _ => None,
         };
+
         let keys = match task {
             TaskCode::Expr(_) => None,
             TaskCode::Declaration(literal, at) => code

@@ -53,12 +53,12 @@ impl Task {
         }
     }
 
-    /// Whether it is a comprehension, a computed label or a pattern of a struct.
+    /// Whether the task is a comprehension, a computed label or a pattern of a struct.
     pub fn is_declaration(self) -> bool {
         !matches!(self, Self::Conjunct(_) | Self::List(_))
     }
 
-    /// Whether it runs in the second of each pair of passes, after the references.
+    /// Whether the task runs in the second of each pair of passes, after the references.
     pub fn is_second(self) -> bool {
         matches!(self, Self::Comprehension { .. } | Self::Dynamic { .. })
     }
@@ -87,7 +87,7 @@ impl Task {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Tasks {
     list: ThinVec<Task>,
-    /// How many at the start are done.
+    /// How many entries at the start of `list` have been removed, but not drained yet.
     done: u32,
     /// Whether the graph has an index of them.
     pub(super) is_indexed: bool,
@@ -115,6 +115,7 @@ impl Tasks {
         } else {
             self.list.remove(done + at);
         }
+
         if self.done > 0 && self.done as usize * 2 >= self.list.len() {
             self.list.drain(..self.done as usize);
             self.done = 0;

@@ -25,8 +25,8 @@ const SOURCE: u32 = 1 << 30;
 /// A member of every set of answers. On its own, it stands for an answer that cannot be named.
 const ANY_ANSWER: u32 = u32::MAX;
 
-/// What the evaluation waits for before the first answer. Unlike any later state, that is the same in
-/// every run.
+/// What the evaluation waits for before the first answer. Unlike any later state, that is the same
+/// in every run.
 #[derive(Default)]
 pub(crate) struct Start {
     /// How many nodes there are.
@@ -167,16 +167,19 @@ impl Timeline {
         }
     }
 
+    /// Starts to record. Until then, nothing is late.
     pub fn start(&mut self, start: Start) {
         self.is_active = true;
         self.start = start;
     }
 
+    /// Makes `context` the running work, until the matching call of [`Self::leave`].
     pub fn enter(&mut self, context: Context) {
         self.outer_contexts
             .push(std::mem::replace(&mut self.context, context));
     }
 
+    /// Returns to the context that was running before the last call of [`Self::enter`].
     #[inline(never)]
     pub fn leave(&mut self) {
         self.context = self.outer_contexts.pop().unwrap_or_default();
@@ -206,7 +209,7 @@ impl Timeline {
             .copied()
     }
 
-    /// Whether a clock has no answer but this one.
+    /// Whether `clock` needs nothing beyond `answer` and its sources.
     pub fn has_only(&self, clock: Clock, answer: QuestionId) -> bool {
         !self.needs_more(clock, self.of_answer(answer))
     }
@@ -220,6 +223,7 @@ impl Timeline {
         self.sets().one(SOURCE | question.0)
     }
 
+    /// The set of one answer, together with [`ANY_ANSWER`].
     fn only(&self, answer: u32) -> SetId {
         let mut sets = self.sets();
         let own = sets.one(answer);
@@ -227,6 +231,7 @@ impl Timeline {
         sets.union(own, any)
     }
 
+    /// The members of a set of answers that are sources.
     fn sources(&self, answers: SetId) -> SetId {
         let sets = self.sets();
         sets.with_bit(sets.below_bit(answers, PRESENCE.ilog2()), SOURCE.ilog2())
@@ -238,8 +243,8 @@ impl Timeline {
         self.sets().len(sources)
     }
 
-    /// A question that is raised after the start takes a further turn of the host, so it is a
-    /// source of its own.
+    /// The clock of the answer to a question. A question that is raised after the start takes a
+    /// further turn of the host, so it is a source of its own.
     pub fn of_answer(&self, question: QuestionId) -> Clock {
         let known = self.start.sources.get(question.0 as usize).copied();
         let sources = known.unwrap_or_else(|| self.source(question));
@@ -260,7 +265,7 @@ impl Timeline {
         }
     }
 
-    /// The clock of something that needs both.
+    /// The clock of something that needs the answers of both clocks.
     pub fn join(&self, one: Clock, other: Clock) -> Clock {
         match (one.needs_answer(), other.needs_answer()) {
             (_, false) => one,
@@ -276,7 +281,9 @@ impl Timeline {
         part == whole || part == SetId::default() || self.sets().is_subset(part, whole)
     }
 
-    /// When a task finishes. Late fields count as present from the first round on.
+    /// Computes when a task finishes, from the first pass that it can run in, the clock at which it
+    /// was `made`, and the clock of its `inputs`. Late fields count as present from the first round
+    /// on.
     pub fn finish(&self, start: Time, made: Clock, mut inputs: Clock) -> Time {
         // What a pattern has brought happens as soon as its field is there.
         if inputs.time.round == 0 {
@@ -288,7 +295,7 @@ impl Timeline {
         start.finish(made.time, inputs.time.max(Time::of_round(all)), waits)
     }
 
-    /// Whether one clock has an answer that another lacks, apart from the presence of fields.
+    /// Whether `one` has an answer that `other` lacks, apart from the presence of fields.
     pub fn needs_more(&self, one: Clock, other: Clock) -> bool {
         one.needs_answer() && {
             let sets = self.sets();
@@ -296,6 +303,7 @@ impl Timeline {
         }
     }
 
+    /// Whether a step is an event or follows from one.
     pub fn is_late(&self, step: StepId) -> bool {
         self.steps[step].event != EventId::NONE
     }
@@ -304,6 +312,7 @@ impl Timeline {
         self.steps[step].cause
     }
 
+    /// The event that a step is, or else the nearest event among its causes.
     fn nearest(&self, step: StepId) -> &EventData {
         &self.events[self.steps[step].event]
     }
@@ -318,7 +327,7 @@ impl Timeline {
         }
     }
 
-    /// The last step up to this one that may have waited for the host.
+    /// The last step, from `step` back through its causes, that may have waited for the host.
     pub fn resumption(&self, step: StepId) -> StepId {
         self.events[self.nearest(step).resumed].step
     }
@@ -331,6 +340,7 @@ impl Timeline {
         self.nearest(step).clock
     }
 
+    /// The step that has added a part to a node, or `StepId::NONE` if none was recorded.
     #[inline]
     pub fn step_of(&self, node: Node, subject: Subject) -> StepId {
         if !self.is_active {
@@ -353,15 +363,17 @@ impl Timeline {
         self.frames.get(&frame).copied()
     }
 
-    /// Empty unless the field is late.
+    /// The declarations of a late field. The slice is empty for any other field.
     pub fn declarations(&self, field: Node) -> &[Declaration] {
         self.declarations.get(&field).map_or(&[], |all| all)
     }
 
+    /// The references that a node has followed in late steps.
     pub fn references(&self, node: Node) -> &[LateReference] {
         self.references.get(&node).map_or(&[], |all| all)
     }
 
+    /// Whether a late step has added a literal or a field to a node.
     pub fn has_late_parts(&self, node: Node) -> bool {
         self.is_active && self.structs.contains(&node)
     }
@@ -374,7 +386,7 @@ impl Timeline {
             && (self.needs_more(first, repetition) || self.needs_more(repetition, first))
     }
 
-    /// Notes that the running work has read something.
+    /// Notes that the running work has read a value with this clock.
     pub fn read(&mut self, clock: Clock) {
         let inputs = self.join(self.context.inputs, clock);
         if inputs != self.context.inputs {
@@ -383,7 +395,8 @@ impl Timeline {
         }
     }
 
-    /// The step that the effects of the running work follow from.
+    /// The step that the effects of the running work follow from. For a task that depends on an
+    /// answer, this is an event, which is recorded anew whenever the task has read more.
     pub fn current(&mut self) -> StepId {
         let Context {
             cause,
@@ -397,13 +410,14 @@ impl Timeline {
         if !inputs.needs_answer() && !self.is_late(cause) {
             return cause;
         }
+
         if step == StepId::NONE {
             self.context.step = self.push_event(cause, Event::Task { start, inputs });
         }
         self.context.step
     }
 
-    /// The clock of those effects.
+    /// The clock of the effects of the running work.
     #[inline]
     pub fn now(&mut self) -> Clock {
         if !self.is_active {
@@ -419,6 +433,7 @@ impl Timeline {
         self.push_step(cause)
     }
 
+    /// Like [`Self::next`], but only if the running work is late.
     fn next_if_late(&mut self) -> Option<StepId> {
         let cause = self.current();
         self.is_late(cause).then(|| self.push_step(cause))
@@ -429,12 +444,15 @@ impl Timeline {
         self.steps.push(StepData { cause, event })
     }
 
+    /// Records an event that follows from `cause`, and computes its clock and time. Returns its
+    /// step.
     pub fn push_event(&mut self, cause: StepId, event: Event) -> StepId {
         let cause = if cause == StepId::NONE {
             self.push_step(cause)
         } else {
             cause
         };
+
         let before = self.nearest(cause);
         let id = self.events.next_id();
         let (clock, time, may_wait) = match event {
@@ -448,7 +466,10 @@ impl Timeline {
                     },
                     inputs,
                 );
+
                 let clock = self.join(before.clock, inputs);
+
+                // Odd passes run comprehensions and computed labels.
                 let is_declaration = time.pass % 2 == 1;
                 let last = if is_declaration {
                     time
@@ -484,6 +505,7 @@ impl Timeline {
                 (self.join(before.clock, any), before.time, true)
             }
         };
+
         let resumed = if may_wait { id } else { before.resumed };
         let step = self.steps.push(StepData { cause, event: id });
         self.events.push(EventData {
@@ -506,17 +528,19 @@ impl Timeline {
         }
     }
 
-    /// A part keeps its first step.
+    /// Records the step that has added a part to a node, unless the part has a step already.
     pub fn assign(&mut self, node: Node, subject: Subject, step: StepId) {
         self.subjects.entry((node, subject)).or_insert(step);
     }
 
-    /// Keeps the place of a task that has to wait among the others of its node.
+    /// Gives a step to a task that has to wait, so that it keeps its place among the other tasks of
+    /// its node.
     pub fn note_waiting(&mut self, node: Node, task: Task) {
         let entry = self.subjects.entry((node, Subject::Task(task)));
         entry.or_insert_with(|| self.steps.push(StepData::default()));
     }
 
+    /// Gives a struct literal and its frame a step, if the running work is late.
     pub(super) fn note_literal(&mut self, node: Node, frame: FrameId, info: InfoId) {
         if self.is_active
             && let Some(step) = self.next_if_late()
@@ -527,6 +551,8 @@ impl Timeline {
         }
     }
 
+    /// Records a reference that a node has followed, if the running work is late. `position` is its
+    /// place among the node's origins.
     pub fn note_reference(&mut self, node: Node, followed: Followed, position: usize) {
         if self.is_active
             && let Some(step) = self.next_if_late()
@@ -550,6 +576,9 @@ impl Timeline {
         if self.is_late(cause) {
             self.structs.insert(node);
         }
+
+        // A further declaration is recorded only if it follows another wait for the host than the
+        // previous declaration does.
         let is_needed = match self.declarations(field).last() {
             Some(last) => self.nearest(last.step).resumed != self.nearest(cause).resumed,
             None => is_new && self.is_late(cause),

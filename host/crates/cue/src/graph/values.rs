@@ -72,7 +72,8 @@ impl Graph {
         !state.validators.is_empty() && state.list.is_none() && data.arcs.is_empty() && !is_struct()
     }
 
-    /// Whether more information could make a node concrete.
+    /// Whether a node has no concrete value and no error, or has an error that more information
+    /// could resolve.
     pub(crate) fn is_incomplete(&self, node: Node) -> bool {
         let node = self.deref(node);
         let data = self.node(node);
@@ -91,13 +92,14 @@ impl Graph {
             .map_or(0, |list| list.known.max(list.length.unwrap_or(0)))
     }
 
+    /// Whether a node is a list whose length no conjunct has fixed.
     pub(crate) fn is_open_list(&self, node: Node) -> bool {
         self.state(node)
             .and_then(|state| state.list.as_ref())
             .is_some_and(|list| list.length.is_none())
     }
 
-    /// The default of a settled node, if it is decided.
+    /// The default among the disjuncts of a node, if there is exactly one.
     pub(crate) fn default_of(&self, node: Node) -> Option<Disjunct> {
         let disjuncts = &self.state(node)?.disjuncts;
         let mut defaults = disjuncts.iter().filter(|(_, default)| *default);
@@ -107,7 +109,7 @@ impl Graph {
         }
     }
 
-    /// The node that is the default.
+    /// The default of a node, if that is a fork rather than a plain scalar or kind.
     pub(crate) fn default_node(&self, node: Node) -> Option<Node> {
         match self.default_of(node) {
             Some(Disjunct::Node(node)) => Some(self.deref(node)),
@@ -170,7 +172,8 @@ impl Graph {
         (data.bottom != BottomId::NONE).then(|| self.code_of(data.bottom))
     }
 
-    /// The first final error at or below a node.
+    /// The first final error at or below a node, or `BottomId::NONE`. Optional fields are not
+    /// searched.
     pub(crate) fn final_error_in(&self, node: Node) -> BottomId {
         let mut stack = vec![node];
         while let Some(node) = stack.pop() {

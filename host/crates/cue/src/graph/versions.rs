@@ -11,7 +11,7 @@ use crate::Node;
 use crate::intern::Label;
 use crate::program::ExprId;
 
-/// The node of which this one is a version, or itself.
+/// The node that `node` is a version of, or else `node` itself.
 pub(crate) fn canonical(graph: &Graph, node: Node) -> Node {
     if graph.node(node).is_version {
         graph
@@ -48,6 +48,7 @@ pub(crate) fn same_node(graph: &Graph, a: Node, b: Node) -> bool {
     a == b || (stands_for_another(a) || stands_for_another(b)) && same_canonical(graph, a, b)
 }
 
+/// The slow path of [`same_node`], which follows forwarding and versions.
 fn same_canonical(graph: &Graph, a: Node, b: Node) -> bool {
     if a == NO_NODE || b == NO_NODE {
         return false;
@@ -62,6 +63,8 @@ pub(crate) fn same_frame(graph: &Graph, a: FrameId, b: FrameId) -> bool {
     same_frame_at(graph, a, b, 0)
 }
 
+/// Compares two environments scope by scope, from the innermost outwards. `depth` bounds the
+/// recursion through the environments of operands.
 fn same_frame_at(graph: &Graph, mut a: FrameId, mut b: FrameId, depth: u32) -> bool {
     for _ in 0..10_000 {
         if a == b {
@@ -90,11 +93,14 @@ fn corresponds(graph: &Graph, first: Frame, second: Frame, depth: u32) -> bool {
         if canonical(graph, a) == canonical(graph, b) {
             return true;
         }
+
         let x = graph.node(a);
         let y = graph.node(b);
         if x.label != y.label || x.parent == NO_NODE || y.parent == NO_NODE {
             return false;
         }
+
+        // An operand has no label, so its expression and its environment identify it.
         if x.label == Label::NONE {
             return match (x.conjuncts.first(), y.conjuncts.first()) {
                 // The caller compares the enclosing frames.
@@ -139,17 +145,20 @@ pub(crate) fn innermost_fork(graph: &Graph, at: Node) -> Node {
         .unwrap_or(NO_NODE)
 }
 
-/// The enclosing fork, if an operand from an outer frame may refer to it by name. The operand's
-/// value is then cached for that fork alone.
+/// The fork around `at`, if the operand `expr` comes from a frame outside of that fork and may
+/// refer to it by name. The operand's value is then cached for that fork alone. Returns `NO_NODE`
+/// otherwise.
 pub(crate) fn fork_around(graph: &Graph, expr: ExprId, env: FrameId, at: Node) -> Node {
     if !graph.has(at, Flags::FORKED) {
         return NO_NODE;
     }
+
     let fork = innermost_fork(graph, at);
     let mut inside = graph.frame(env).node;
     while inside != NO_NODE && inside != fork {
         inside = graph.node(inside).parent;
     }
+
     if inside == fork || !graph.code().mentions(expr, graph.node(fork).label) {
         NO_NODE
     } else {

@@ -18,6 +18,7 @@ pub(crate) enum Wait {
 }
 
 impl Wait {
+    /// The node that is waited for, unless the wait is for an answer.
     pub fn node(self) -> Option<Node> {
         match self {
             Self::Settled(node) | Self::Sealed(node) | Self::Field(node, _) => Some(node),
@@ -52,7 +53,8 @@ pub(crate) struct OneOfMany {
 impl OneOfMany {
     const FEW: usize = 8;
 
-    /// Offers the reason why a part is unfinished; `id` names the part in every run of the task.
+    /// Adds the wait of an unfinished part as a candidate. `id` must identify the part in the same
+    /// way in every run of the task.
     pub fn offer(&mut self, wait: Wait, id: u32) {
         self.all.push(wait);
         let rank = if self.all.len() <= Self::FEW {
@@ -65,6 +67,7 @@ impl OneOfMany {
         }
     }
 
+    /// The part to wait for, or `None` if none was offered.
     pub fn chosen(&self) -> Option<Wait> {
         self.best.map(|(wait, _)| wait)
     }

@@ -23,9 +23,14 @@ pub(crate) struct ScalarOperation<'e> {
 type OperationResult = Run<Result<Scalar, Reason>>;
 
 impl ScalarOperation<'_> {
+    /// Computes `a operator b`. The outer error is an exceeded limit, and the inner error says why
+    /// the operation is invalid.
     pub fn apply(mut self, operator: Operator, a: Scalar, b: Scalar) -> OperationResult {
         self.budget.charge_scalar(self.graph, a);
         self.budget.charge_scalar(self.graph, b);
+
+        // All operators but the arithmetic ones yield a boolean. `None` means that the operands do
+        // not suit the operator.
         let truth = match (operator, a, b) {
             (Operator::Add | Operator::Subtract | Operator::Multiply | Operator::Divide, ..) => {
                 return self.calculate(operator, a, b);
@@ -57,16 +62,19 @@ impl ScalarOperation<'_> {
                 .compare(a, b)
                 .map(|ordering| bounds::ordered(operator, ordering)),
         };
+
         Ok(truth
             .map(Scalar::Bool)
             .ok_or_else(|| self.mismatch(operator, a, b)))
     }
 
+    /// Applies `+`, `-`, `*` or `/` to numbers, concatenates strings or bytes, or repeats them.
     fn calculate(&mut self, operator: Operator, a: Scalar, b: Scalar) -> OperationResult {
         let scalars = &self.graph.scalars;
         if let (Some(x), Some(y)) = (scalars.number_of(a), scalars.number_of(b)) {
             return self.on_numbers(operator, &x, &y);
         }
+
         match (operator, a, b) {
             (Operator::Add, Scalar::Text(x), Scalar::Text(y)) => {
                 let text = format!("{}{}", scalars.texts.get(x), scalars.texts.get(y));
@@ -90,6 +98,8 @@ impl ScalarOperation<'_> {
         }
     }
 
+    /// Applies `+`, `-`, `*` or `/` to two numbers. The size of a product is checked against the
+    /// budget first.
     fn on_numbers(&mut self, operator: Operator, x: &Number, y: &Number) -> OperationResult {
         let result = match operator {
             Operator::Add => x.add(y),
@@ -122,12 +132,14 @@ impl ScalarOperation<'_> {
                 "cannot convert negative number to uint64".into(),
             )));
         };
+
         self.budget.reserve(
             self.graph,
             self.graph.scalars.size(unit).saturating_mul(count),
             self.at,
             self.expr,
         )?;
+
         let scalars = &mut self.graph.scalars;
         Ok(Ok(match unit {
             Scalar::Text(text) => {
@@ -140,6 +152,7 @@ impl ScalarOperation<'_> {
         }))
     }
 
+    /// The error for operands whose kinds do not suit the operator.
     fn mismatch(&self, operator: Operator, a: Scalar, b: Scalar) -> Reason {
         Reason::Operands(
             operator,

@@ -14,12 +14,14 @@ use crate::limits::Budget;
 use crate::program::Operator;
 use crate::{Kinds, Node};
 
-/// Drops the bounds that the newest implies, or the newest if another implies it.
+/// Call this after adding a bound to a node. Drops the older bounds that the new bound implies, or
+/// the new bound if an older one implies it.
 pub(crate) fn simplify(graph: &mut Graph, budget: &mut Budget, node: Node) {
     let bounds = of_node(graph, node);
     let Some((last, others)) = bounds.split_last().filter(|(_, others)| !others.is_empty()) else {
         return;
     };
+
     let mut keep = SmallVec::<[Bound; 4]>::new();
     let mut wanted = true;
     for other in others {
@@ -33,6 +35,7 @@ pub(crate) fn simplify(graph: &mut Graph, budget: &mut Budget, node: Node) {
     if wanted {
         keep.push(*last);
     }
+
     if keep.len() < bounds.len() {
         graph.state_mut(node).bounds = keep.into_iter().collect();
     }
@@ -44,6 +47,7 @@ fn implies(graph: &mut Graph, budget: &mut Budget, a: Bound, b: Bound) -> bool {
     if matches!((a.operator, b.operator), (Match | NotMatch, NotEqual)) {
         return !satisfies(graph, budget, b.value, a);
     }
+
     let Some(ordering) = graph.scalars.compare(a.value, b.value) else {
         return false;
     };
@@ -119,6 +123,7 @@ pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, budget: &mut Budget, nod
         }
         return;
     }
+
     if let Some((low, high)) = contradiction(graph, node, &bounds) {
         let text = |bound: Bound| {
             format!(
@@ -146,6 +151,7 @@ pub(crate) fn regex(graph: &mut Graph, budget: &mut Budget, pattern: Text) -> Op
     graph.scalars.compiled(pattern, |cost| budget.charge(cost))
 }
 
+/// A copy of the bounds of a node.
 fn of_node(graph: &Graph, node: Node) -> SmallVec<[Bound; 4]> {
     graph
         .state(node)
@@ -178,6 +184,7 @@ fn contradiction(graph: &Graph, node: Node, bounds: &[Bound]) -> Option<(Bound, 
     None
 }
 
+/// Whether no integer satisfies both a lower and an upper bound. In case of doubt, returns false.
 fn no_integer_between(graph: &Graph, low: Bound, high: Bound) -> bool {
     let lowest = nearest_integer(graph, low, true);
     let highest = nearest_integer(graph, high, false);
@@ -222,7 +229,8 @@ fn nearest_integer(graph: &Graph, bound: Bound, is_lower: bool) -> Option<num_bi
     })
 }
 
-/// Whether an ordering satisfies an operator.
+/// Whether a comparison is true, given the ordering of its left operand relative to its right
+/// operand.
 pub(super) fn ordered(operator: Operator, ordering: Ordering) -> bool {
     match operator {
         Operator::Less => ordering == Ordering::Less,
@@ -235,7 +243,8 @@ pub(super) fn ordered(operator: Operator, ordering: Ordering) -> bool {
     }
 }
 
-/// Why a scalar cannot be the operand of a bound, if so.
+/// The error for a scalar that cannot be the operand of a bound with this operator, or `None` if it
+/// can.
 pub(crate) fn invalid_operand(
     graph: &mut Graph,
     budget: &mut Budget,
@@ -252,6 +261,7 @@ pub(crate) fn invalid_operand(
             ))
         });
     }
+
     let refused = match value {
         Scalar::Bool(_) => operator != Operator::NotEqual,
         Scalar::Null => !matches!(operator, Operator::Equal | Operator::NotEqual),

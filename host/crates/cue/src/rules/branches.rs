@@ -50,6 +50,7 @@ fn collect_branches(graph: &Graph, expr: ExprId, around: Option<DefaultMode>, ou
         .code()
         .marked_operands(operands)
         .any(|(_, marked)| marked);
+
     for (expr, marked) in graph.code().marked_operands(operands) {
         let mode = around.unwrap_or(match (some_marked, marked) {
             (false, _) => DefaultMode::Maybe,
@@ -73,8 +74,8 @@ fn collect_branches(graph: &Graph, expr: ExprId, around: Option<DefaultMode>, ou
     }
 }
 
-/// Whether a field's conjunct is independent of the struct: it is literal, or refers only to values
-/// outside.
+/// Whether a conjunct of a field has the same value in every instance of the struct `within`: it
+/// consists of literals, and of references that start outside of the struct.
 pub(crate) fn is_context_free(graph: &Graph, within: Node, conjunct: Conjunct) -> bool {
     let mut open = vec![conjunct.expr];
     while let Some(expr) = open.pop() {
@@ -151,6 +152,7 @@ fn plain_scalar(graph: &Graph, node: Node) -> Option<Disjunct> {
     }
 }
 
+/// Unifies two scalars or kinds. Returns `None` if they conflict, or if either is a node.
 pub(crate) fn meet(graph: &Graph, a: Disjunct, b: Disjunct) -> Option<Disjunct> {
     match (a, b) {
         (Disjunct::Kinds(a), Disjunct::Kinds(b)) => {
@@ -167,6 +169,7 @@ pub(crate) fn meet(graph: &Graph, a: Disjunct, b: Disjunct) -> Option<Disjunct> 
     }
 }
 
+/// Whether two scalars or two kinds are equal. Nodes never count as equal here.
 pub(crate) fn same_disjunct(graph: &Graph, a: Disjunct, b: Disjunct) -> bool {
     match (a, b) {
         (Disjunct::Kinds(a), Disjunct::Kinds(b)) => a == b,
@@ -175,6 +178,8 @@ pub(crate) fn same_disjunct(graph: &Graph, a: Disjunct, b: Disjunct) -> bool {
     }
 }
 
+/// The value of a fork as a disjunct: a plain scalar or kind if the fork has nothing else, and
+/// otherwise the fork itself.
 pub(crate) fn as_disjunct(graph: &Graph, fork: Node) -> Disjunct {
     let data = graph.node(fork);
     let braces = |StructInfo { literal, .. }: &StructInfo| {
@@ -189,11 +194,13 @@ pub(crate) fn as_disjunct(graph: &Graph, fork: Node) -> Disjunct {
             .struct_literal(*literal)
             .is_some_and(|literal| !literal.constraints.is_empty())
     };
+
     let known = data.scalar.is_some() && !data.structs.iter().any(declares);
     let plain = data.arcs.is_empty() && (known || data.structs.iter().all(braces));
     let simple = data.state.as_ref().is_none_or(|state| {
         state.bounds.is_empty() && state.validators.is_empty() && state.list.is_none()
     });
+
     match data.scalar {
         Some(scalar) if plain => Disjunct::Scalar(scalar),
         None if plain
@@ -276,8 +283,8 @@ pub(crate) fn mark(
     mark
 }
 
-/// Whether a branch is a nested disjunction, or refers to fields that add nothing to it but a type
-/// that all its values have.
+/// Whether `branch` consists of the disjunction `nested` alone. It may also reach that disjunction
+/// through references to fields that add nothing but a type which all its values have.
 fn is_whole_branch(graph: &Graph, nested: Conjunct, branch: ExprId) -> bool {
     let code = graph.code();
     let kinds = code.possible_kinds(nested.expr);

@@ -24,7 +24,8 @@ use crate::{Kinds, Node};
 /// A list of occurrences, usually short.
 pub(crate) type OccurrenceList = SmallVec<[OccurrenceId; 8]>;
 
-/// Fails the arcs that a requirement does not allow.
+/// Fails the fields of a node that one of its requirements does not allow. This first adds the
+/// requirements that the node inherits from its parent.
 pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
     // A scalar has no fields that could inherit requirements.
     if !graph
@@ -34,10 +35,12 @@ pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
     {
         return;
     }
+
     opening::check(graph, tracer, node);
     for requirement in inherited_requirements(graph, node) {
         graph.state_mut(node).requirements.push(requirement);
     }
+
     // If several disjuncts remain, each was checked on its own fork.
     let Some(state) = graph
         .state(node)
@@ -51,6 +54,7 @@ pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
         // An incomplete conjunct may still allow more fields.
         return;
     }
+
     // `...` satisfies a requirement for every label.
     let open = open_evidence(graph, node);
     requirements.retain(|requirement| {
@@ -61,6 +65,7 @@ pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
     if requirements.is_empty() {
         return;
     }
+
     for at in 0..graph.node(node).arcs.len() {
         let Some(arc) = graph.node(node).arcs.get(at).copied() else {
             break;
@@ -69,6 +74,7 @@ pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
         if data.presence == Presence::Optional || !is_restricted(graph, data.label) {
             continue;
         }
+
         let accepted = |requirement: &OccurrenceId| {
             data.conjuncts.iter().any(|conjunct| {
                 graph
@@ -77,6 +83,8 @@ pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
             })
         };
         let refused = !requirements.iter().all(accepted);
+
+        // A refused field that only cyclic conjuncts declare is reported as the cycle that it is.
         if refused
             && data
                 .conjuncts
@@ -90,6 +98,7 @@ pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
             errors::fail_structural(graph, tracer, arc, expr);
             continue;
         }
+
         if refused {
             // A required field that is not allowed can never be set.
             let reason = if data.presence == Presence::Required {
@@ -107,8 +116,8 @@ pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
     }
 }
 
-/// Those of the sorted labels for which some requirement finds no optional or required field in the
-/// literals that it accepts.
+/// The `labels` that some requirement of a node does not allow, as far as optional and required
+/// fields tell: no literal that the requirement accepts declares them. `labels` must be sorted.
 pub(crate) fn undeclared_constraints(graph: &Graph, node: Node, labels: &[Label]) -> Vec<Label> {
     let mut declared = labels.to_vec();
     for requirement in graph
@@ -136,6 +145,7 @@ pub(crate) fn undeclared_constraints(graph: &Graph, node: Node, labels: &[Label]
                 .any(|fields| fields.binary_search_by_key(label, |field| field.0).is_ok())
         });
     }
+
     labels
         .iter()
         .copied()
@@ -158,6 +168,7 @@ pub(crate) fn is_closed_by_call(graph: &Graph, node: Node) -> bool {
 /// literal is added to the node.
 pub(crate) fn require(graph: &mut Graph, node: Node, info: InfoId) {
     let own = graph.occurrences.get(graph.info(info).occurrence);
+
     // The occurrences around the previous literal are required already.
     let previous = if own.in_reopening {
         None
@@ -170,6 +181,9 @@ pub(crate) fn require(graph: &mut Graph, node: Node, info: InfoId) {
             .get(graph.info(previous.info).occurrence)
             .nearest
     });
+
+    // Walk outwards through the closing occurrences. `x...` moves the requirements found so far to
+    // `reopened`, from which a `__reclose` further out learns how to close.
     let mut at = own.nearest;
     let mut required = OccurrenceList::new();
     let mut is_opened = false;
@@ -181,6 +195,7 @@ pub(crate) fn require(graph: &mut Graph, node: Node, info: InfoId) {
         if matches!(data.closing, Closing::Again(_)) && !is_below_reclose {
             close_again(graph, at, node, &reopened);
         }
+
         match graph.occurrences.closing(at) {
             // The fields of a reopened value are closed again only if they were closed before.
             _ if is_below_reclose && is_opened && reopened.is_empty() => {}
@@ -192,12 +207,14 @@ pub(crate) fn require(graph: &mut Graph, node: Node, info: InfoId) {
             }
             Closing::Once(_) | Closing::Again(_) | Closing::Conjunction | Closing::No => {}
         }
+
         at = if data.parent == OccurrenceId::NONE {
             OccurrenceId::NONE
         } else {
             graph.occurrences.get(data.parent).nearest
         };
     }
+
     if required.is_empty() {
         return;
     }
@@ -248,6 +265,7 @@ pub(crate) fn is_from_definition(graph: &Graph, node: Node) -> bool {
                 .iter()
                 .any(|conjunct| is_inside(conjunct.info))
     };
+
     let node = graph.deref(node);
     declared_in(node)
         || graph.state(node).is_some_and(|state| {
@@ -279,8 +297,9 @@ fn inherited_requirements(graph: &Graph, node: Node) -> OccurrenceList {
     inherited
 }
 
-/// The requirements of the node above, its own and those that it inherits.
+/// The recursive requirements of the parent of `node`, including those that the parent inherits.
 fn requirements_above(graph: &Graph, node: Node) -> OccurrenceList {
+    // A settled ancestor already has its inherited requirements, so the walk can stop there.
     let mut path: SmallVec<[Node; 8]> = SmallVec::from_slice(&[node]);
     let mut at = graph.node(node).parent;
     let mut required = OccurrenceList::new();
@@ -293,6 +312,7 @@ fn requirements_above(graph: &Graph, node: Node) -> OccurrenceList {
         at = graph.node(at).parent;
     }
     required.retain(|requirement| graph.occurrences.closing(*requirement) == Closing::Recursive);
+
     // A requirement that stops at an ancestor does not apply further down.
     while let Some(at) = path.pop().filter(|at| *at != node) {
         required.retain(|requirement| {
@@ -314,11 +334,14 @@ fn closes_below(graph: &Graph, requirement: OccurrenceId, node: Node) -> bool {
             .iter()
             .map(|conjunct| (conjunct.expr, graph.info(conjunct.info).occurrence))
     };
+
+    // A definition that declares the field itself, or that has `...`, passes nothing on.
     if occurrences().any(|(_, evidence)| inside(evidence))
         || open_evidence(graph, data.parent).into_iter().any(inside)
     {
         return false;
     }
+
     let mut accepted = occurrences()
         .filter(|(_, evidence)| graph.occurrences.accepts_evidence(requirement, *evidence))
         .peekable();
@@ -331,6 +354,7 @@ fn closes_below(graph: &Graph, requirement: OccurrenceId, node: Node) -> bool {
             .into_iter()
             .any(|evidence| graph.occurrences.accepts_evidence(requirement, evidence));
     }
+
     // The embedding literal closes the node, so all its conjuncts are allowed, even those unified
     // with the definition by `&`.
     let is_beside = |evidence: OccurrenceId| {
@@ -345,6 +369,7 @@ fn closes_below(graph: &Graph, requirement: OccurrenceId, node: Node) -> bool {
     if occurrences().any(|(_, evidence)| is_beside(evidence)) {
         return false;
     }
+
     if !data.flags.contains(Flags::TOP) {
         return true;
     }
@@ -390,7 +415,7 @@ pub(crate) fn has_ellipsis(graph: &Graph, node: Node) -> bool {
     !open_evidence(graph, graph.deref(node)).is_empty()
 }
 
-/// Whether a requirement comes from the parent.
+/// Whether a node has a requirement because its parent passes it on.
 pub(crate) fn is_inherited(graph: &Graph, requirement: OccurrenceId, node: Node) -> bool {
     let parent = graph.node(node).parent;
     let above = graph
@@ -399,6 +424,7 @@ pub(crate) fn is_inherited(graph: &Graph, requirement: OccurrenceId, node: Node)
     parent != NO_NODE && above && closes_below(graph, requirement, node)
 }
 
+/// Whether a node is closed, by a requirement or by being part of a definition.
 pub(crate) fn has_requirements(graph: &Graph, node: Node) -> bool {
     graph
         .state(node)

@@ -48,6 +48,7 @@ pub(crate) fn note_field(
     if !graph.checks_given_data {
         return;
     }
+
     let code = graph.code();
     let is_given = match code.expr(label) {
         Expr::FrameLabel { up } => {
@@ -56,6 +57,7 @@ pub(crate) fn note_field(
         }
         _ => tracer.reads_given(),
     };
+
     let is_in_loop = code
         .struct_literal(literal)
         .is_some_and(|one| one.repeated_by.is_some());
@@ -65,6 +67,7 @@ pub(crate) fn note_field(
     }
 }
 
+/// Records that a loop in the environment `env` copies given data into `node`.
 fn note_copy(graph: &Graph, given: &mut GivenData, node: Node, env: FrameId) {
     let outermost = literals_around(graph, node, env).last();
     given
@@ -89,7 +92,7 @@ pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
     }
 }
 
-/// The name of the field, if a value has failed because the data lacks one.
+/// If `value` has failed because the given data lacks a field, returns the name of that field.
 pub(crate) fn missing_field<'g>(
     graph: &'g Graph,
     given: &GivenData,
@@ -104,10 +107,12 @@ pub(crate) fn missing_field<'g>(
     }
 }
 
+/// The fields of a struct with given data that neither the data has, nor the code may add.
 fn added_fields(graph: &Graph, given: &GivenData, node: Node) -> Vec<Node> {
     let Some(source) = given.structs.get(&node) else {
         return Vec::new();
     };
+
     // The host checks the structs that it has left open, and each fork checks itself.
     if node == ROOT
         || source.is_written && !source.is_closed
@@ -121,11 +126,15 @@ fn added_fields(graph: &Graph, given: &GivenData, node: Node) -> Vec<Node> {
     {
         return Vec::new();
     }
+
     let code = graph.code();
     let is_copy = !source.is_computed && !source.is_closed;
     let embedding = embedding_literals(graph, given, node);
     let builds =
         |frame: FrameId| embedding.contains(&frame) || is_copy && source.loops.contains(&frame);
+
+    // Whether a conjunct makes its field legitimate: it is part of the data, asks for nothing, or
+    // belongs to a struct that the code builds around the data.
     let supplies = |&Conjunct { expr, env, .. }: &Conjunct| {
         if given.is_written(graph, expr) {
             return !source.is_computed || !embedding.is_empty();
@@ -140,6 +149,7 @@ fn added_fields(graph: &Graph, given: &GivenData, node: Node) -> Vec<Node> {
                 .position(builds)
                 .is_some_and(|depth| depth > 0 || is_member_of_set || is_own_value(code, expr))
     };
+
     let is_added = |field: &Node| {
         let data = graph.node(*field);
         let is_copied = given.copied_fields.contains(field) && (is_copy || !embedding.is_empty());
@@ -148,6 +158,7 @@ fn added_fields(graph: &Graph, given: &GivenData, node: Node) -> Vec<Node> {
             && !is_copied
             && !data.conjuncts.iter().any(supplies)
     };
+
     graph
         .node(node)
         .arcs
@@ -245,8 +256,8 @@ fn is_own_value(code: &Code, expr: ExprId) -> bool {
     }
 }
 
-/// Whether a field is a check in itself, such as `true & a < b`, and not a rule about the data. Among
-/// the results of a loop, that includes `size & <5`, and `{}` for a group that may be empty.
+/// Whether a field is a check in itself, such as `true & a < b`, and not a rule about the data.
+/// Among the results of a loop, that includes `size & <5`, and `{}` for a group that may be empty.
 fn asks_for_nothing(code: &Code, expr: ExprId, is_copy: bool) -> bool {
     match code.expr(expr) {
         Expr::Unify(operands) => {
@@ -265,6 +276,7 @@ fn asks_for_nothing(code: &Code, expr: ExprId, is_copy: bool) -> bool {
     }
 }
 
+/// Whether an expression is `_|_` or a call of `error`.
 fn is_error(code: &Code, expr: ExprId) -> bool {
     match code.expr(expr) {
         Expr::Call(operands) => code.expr(code.callee(operands)) == Expr::Core(Core::Error),

@@ -16,6 +16,7 @@ pub(crate) fn circular_field(graph: &Graph, node: Node, task: Task) -> Option<La
     let (id, Operator::Equal, path) = existence_test(graph, node, task)? else {
         return None;
     };
+
     let mut others = graph
         .tasks_near(node, &path)
         .filter_map(|other| existence_test(graph, node, *other));
@@ -28,7 +29,8 @@ pub(crate) fn circular_field(graph: &Graph, node: Node, task: Task) -> Option<La
     }
 }
 
-/// A conditional that starts by comparing a path below its node with bottom.
+/// If a task is a comprehension that starts by comparing a path below its node with `_|_`, returns
+/// the comprehension, the operator and the path.
 fn existence_test(
     graph: &Graph,
     node: Node,

@@ -36,7 +36,8 @@ pub(crate) enum CycleVerdict {
     Postponed,
 }
 
-/// Classifies a reference from a node to a target.
+/// Decides what happens with a reference from `node` to `target`: it is unified, adds nothing, or
+/// is postponed as cyclic. `info` is that of the referring conjunct.
 pub(crate) fn detect(
     graph: &mut Graph,
     tracer: &Tracer,
@@ -51,10 +52,14 @@ pub(crate) fn detect(
     if has_ancestor(graph, node, target) {
         return cyclic_by_ancestor(graph, node, target, conjunct, info);
     }
+
     let has_acyclic_conjunct = graph.has(node, Flags::ACYCLIC_CONJUNCT);
     if has_acyclic_conjunct && info.cycle == CycleType::Maybe {
         return CycleVerdict::Unify(info);
     }
+
+    // Search the references that the conjunct has come through for the same target or the same
+    // expression.
     let mut repeats_in_node = 0;
     let mut repeats = 0;
     let mut at = info.references;
@@ -66,11 +71,14 @@ pub(crate) fn detect(
         if !is_same_target && reference.expr != conjunct.expr {
             continue;
         }
+
         let same_node = versions::same_node(graph, reference.at, node);
         if is_same_target {
             if same_node {
                 return CycleVerdict::Same;
             }
+
+            // In an optional position, the conjunct may go around once more.
             if info.cycle == CycleType::Optional && has_acyclic_conjunct {
                 if reference.level == graph.node(node).level {
                     return CycleVerdict::Same;
@@ -88,12 +96,16 @@ pub(crate) fn detect(
             }
             return cyclic_by_history(graph, node, target, conjunct, info);
         }
+
+        // The same expression has led to another target. If that target is in an operand, this is a
+        // recursive call, which is allowed as long as it ends.
         if graph.has(target, Flags::UNROOTED) {
             repeats += 1;
             if repeats > MAXIMUM_RECURSION {
                 errors::fail_structural(graph, tracer, node, conjunct.expr);
                 return CycleVerdict::Same;
             }
+
             if same_node {
                 if call_of(graph, reference.target) != call_of(graph, target) {
                     // The targets belong to different calls, one reading the other's result: not a
@@ -108,6 +120,7 @@ pub(crate) fn detect(
                 if repeats_in_node > 1 {
                     continue;
                 }
+
                 let around = graph.frame(conjunct.env).node;
                 let through = graph.node(reference.target).parent;
                 if versions::same_node(graph, around, node)
@@ -125,6 +138,7 @@ pub(crate) fn detect(
                 }
                 return cyclic_by_history(graph, node, target, conjunct, info);
             }
+
             let within = graph.node(target).parent;
             if graph.has(reference.target, Flags::UNROOTED)
                 && within != NO_NODE
@@ -135,6 +149,8 @@ pub(crate) fn detect(
             }
         }
     }
+
+    // No cycle was found. Record the reference for the conjuncts that come through it.
     let level = graph.node(node).level;
     info.references = graph.push_reference(Reference {
         target,
@@ -178,8 +194,8 @@ pub(crate) fn inherited_info(graph: &mut Graph, schedule: &Schedule) -> InfoId {
     graph.push_info(info)
 }
 
-/// Whether a conjunct would return to the node that it came from, as the chosen branch does in
-/// `{y: 1 | {y: 1}, y}`.
+/// Whether passing a conjunct of `from` on to its subscriber `to` would return it to the node that
+/// it came from, as with the chosen branch in `{y: 1 | {y: 1}, y}`.
 pub(crate) fn is_back_flow(graph: &Graph, conjunct: Conjunct, from: Node, to: Node) -> bool {
     let info = graph.info(conjunct.info);
     let mut at = if info.cycle == CycleType::No {
@@ -200,8 +216,9 @@ pub(crate) fn is_back_flow(graph: &Graph, conjunct: Conjunct, from: Node, to: No
     false
 }
 
-/// The enclosing operand of a node, such as `f & {…}` in `(f & {…}).out`. The list in
-/// `[if c {a}, b][0]` only selects a case, so it belongs to the call whose frame it has.
+/// Identifies the operand around a node, such as `f & {…}` in `(f & {…}).out`, by its expression.
+/// The list in `[if c {a}, b][0]` only selects a case, so it is also identified by the frame of the
+/// call that it belongs to.
 fn call_of(graph: &Graph, node: Node) -> Option<(ExprId, FrameId)> {
     let operand = graph
         .ancestors(node)
@@ -226,19 +243,20 @@ fn feeds_itself(graph: &Graph, node: Node, target: Node) -> bool {
             .is_some_and(|state| !state.disjunctions.is_empty() || state.forks.is_some())
 }
 
-/// Whether a node is below another, forks counted as the node that they are versions of.
+/// Whether `ancestor` is above `node`. Forks and aliases count as the nodes that they stand for.
 fn has_ancestor(graph: &Graph, node: Node, ancestor: Node) -> bool {
     graph
         .ancestors(graph.node(node).parent)
         .any(|at| versions::same_node(graph, at, ancestor) || is_alias_of(graph, at, ancestor))
 }
 
-/// Whether a node consists only of references to another.
+/// Whether `node` consists only of references to `other`.
 fn is_alias_of(graph: &Graph, node: Node, other: Node) -> bool {
     let mut left = ALIASES;
     refers_only_to(graph, node, other, &mut left)
 }
 
+/// The recursion of [`is_alias_of`]. `left` is the number of aliases that may still be followed.
 fn refers_only_to(graph: &Graph, node: Node, other: Node, left: &mut u32) -> bool {
     let data = graph.node(node);
     let Some(state) = data
@@ -270,6 +288,7 @@ fn leads_only_to(
             .operand_ids(operands)
             .all(|operand| leads_only_to(graph, operand, origins, other, left));
     }
+
     graph.count_visits(origins.len());
     let mut targets = origins
         .iter()
@@ -284,6 +303,8 @@ fn leads_only_to(
         })
 }
 
+/// Handles a reference to an ancestor of the node. It is unified if the node has a value that is
+/// not cyclic, and postponed otherwise.
 fn cyclic_by_ancestor(
     graph: &mut Graph,
     node: Node,
@@ -300,6 +321,8 @@ fn cyclic_by_ancestor(
     postpone(graph, node, conjunct)
 }
 
+/// Handles a reference that its conjunct has already come through. It is unified if the node has a
+/// conjunct that is not cyclic, and postponed otherwise.
 fn cyclic_by_history(
     graph: &mut Graph,
     node: Node,
@@ -347,6 +370,7 @@ fn has_come_round(graph: &Graph, node: Node, target: Node, info: ConjunctInfo) -
         .any(|reference| reference.target == target)
 }
 
+/// Keeps a cyclic reference for the time when the node has a value that is not cyclic.
 fn postpone(graph: &mut Graph, node: Node, conjunct: Conjunct) -> CycleVerdict {
     let state = graph.state_mut(node);
     if !state.cyclic.contains(&conjunct) {
@@ -386,6 +410,7 @@ pub(crate) fn recurs(graph: &Graph, node: Node) -> bool {
     else {
         return false;
     };
+
     let mut count = 0;
     let mut at = graph.node(node).parent;
     while at != NO_NODE && count <= MAXIMUM_RECURSION {
@@ -417,6 +442,7 @@ pub(crate) fn aliased_ancestor(graph: &Graph, node: Node) -> Option<Node> {
     {
         return None;
     }
+
     let origin = graph.state(node)?.origins.first().copied()?;
     let original = graph.deref(origin.target);
     (origin.bare && graph.node(original).level < data.level).then_some(original)
@@ -432,6 +458,7 @@ pub(crate) fn branch_info(graph: &mut Graph, disjunction: Conjunct) -> InfoId {
     info_within(graph, disjunction.info, disjunction.expr)
 }
 
+/// The info of a conjunct in an optional position, inside the disjunction `within` or in none.
 fn info_within(graph: &mut Graph, info: InfoId, within: ExprId) -> InfoId {
     let data = graph.info(info);
     let cycle = if data.cycle == CycleType::No {

@@ -43,7 +43,8 @@ pub(crate) fn add_combinations(leaf: &mut Leaf, combinations: Vec<Vec<DefaultMar
     }
 }
 
-/// Whether a combination takes the default wherever the other does, and is otherwise equal.
+/// Whether `combination` has the same marks as `other`, except that it may take the default where
+/// `other` does not.
 fn dominates(combination: &[DefaultMark], other: &[DefaultMark]) -> bool {
     let same = |a: &DefaultMark, b: &DefaultMark| {
         key(a) == key(b) && (a.mode == b.mode || a.mode == DefaultMode::Is)
@@ -135,7 +136,8 @@ fn affects_default(
             || marks.any(|mark| key(mark) == disjunction && mark.is_whole_branch))
 }
 
-/// Whether a combination has a sibling of a disjunction that encloses this one.
+/// Whether a combination has a further disjunction beside one of those that enclose `disjunction`.
+/// Such a sibling may have removed some of its values.
 fn is_narrowed(disjunction: DisjunctionKey, combination: &[DefaultMark]) -> bool {
     let around = |mark: &&DefaultMark| combination.iter().find(|outer| outer.expr == mark.within);
     let beside = |outer: &DefaultMark| {
@@ -154,6 +156,7 @@ fn is_narrowed(disjunction: DisjunctionKey, combination: &[DefaultMark]) -> bool
 /// Propagates default marks outward from nested disjunctions, innermost first.
 fn fold_nested(combinations: &mut [Vec<DefaultMark>], leaves: &[Leaf]) {
     loop {
+        // A disjunction is ready once no remaining disjunction is nested in it.
         let around: Vec<ExprId> = combinations
             .iter()
             .flatten()
@@ -165,6 +168,7 @@ fn fold_nested(combinations: &mut [Vec<DefaultMark>], leaves: &[Leaf]) {
         if ready.is_empty() {
             return;
         }
+
         for disjunction in ready {
             deny_unmarked(combinations, disjunction);
             let affects_default = affects_default(disjunction, combinations, leaves);
@@ -195,6 +199,8 @@ pub(crate) fn resolve(leaves: &[Leaf]) -> Vec<(Disjunct, bool)> {
     {
         return leaves.iter().map(|leaf| (leaf.value, false)).collect();
     }
+
+    // Reduce the marks to those of the outermost disjunctions.
     let mut combinations: Vec<Vec<DefaultMark>> = leaves
         .iter()
         .flat_map(|leaf| leaf.combinations.iter().cloned())
@@ -204,6 +210,8 @@ pub(crate) fn resolve(leaves: &[Leaf]) -> Vec<(Disjunct, bool)> {
     for disjunction in &all {
         deny_unmarked(&mut combinations, *disjunction);
     }
+
+    // A disjunction whose default has not survived has no say.
     let effective: Vec<DisjunctionKey> = all
         .into_iter()
         .filter(|disjunction| has_surviving_default(&combinations, *disjunction))
@@ -214,6 +222,8 @@ pub(crate) fn resolve(leaves: &[Leaf]) -> Vec<(Disjunct, bool)> {
             .filter(|mark| !mark.is_nested() && effective.contains(&key(mark)));
         mark.fold(DefaultMode::Maybe, |mode, mark| mode.and(mark.mode)) == DefaultMode::Is
     };
+
+    // `combinations` has those of each leaf in turn. A leaf is a default if any of them is.
     let mut rest = combinations.iter();
     let mut out = Vec::with_capacity(leaves.len());
     for leaf in leaves {
@@ -228,7 +238,7 @@ pub(crate) fn resolve(leaves: &[Leaf]) -> Vec<(Disjunct, bool)> {
     out
 }
 
-/// The leaves of a fork: its own, or itself.
+/// The surviving values of a fork: the leaves of its own disjunctions, or else the fork itself.
 pub(crate) fn leaves_of(graph: &Graph, mut fork: Node) -> Vec<Leaf> {
     // After an answer, another node decides the disjunctions of the fork again.
     while graph.node(fork).forward != NO_NODE
@@ -252,7 +262,8 @@ pub(crate) fn leaves_of(graph: &Graph, mut fork: Node) -> Vec<Leaf> {
     }
 }
 
-/// Gives one disjunction the same key in all forks of a node.
+/// Rewrites the marks of a leaf so that a disjunction has the same key in all forks of a node.
+/// `known` collects the first key that was seen for each disjunction.
 pub(crate) fn unite_keys(graph: &Graph, leaf: &mut Leaf, known: &mut Vec<(ExprId, FrameId)>) {
     for mark in leaf.combinations.iter_mut().flatten() {
         let disjunction = (mark.expr, mark.env);
@@ -268,6 +279,7 @@ pub(crate) fn unite_keys(graph: &Graph, leaf: &mut Leaf, known: &mut Vec<(ExprId
             Some(united) => (mark.expr, mark.env) = united,
             None => known.push(disjunction),
         }
+
         if let Some((around, _)) = known
             .iter()
             .find(|(expr, _)| forks::same_source(graph, *expr, mark.within))

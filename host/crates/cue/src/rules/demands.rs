@@ -116,6 +116,7 @@ pub(crate) fn of_shape(graph: &Graph, node: Node) -> Vec<Demand> {
     demands
 }
 
+/// The demand that a pattern or `...T` with the value `constraint` makes of all members.
 fn of_members(graph: &Graph, constraint: ExprId) -> Demand {
     if let Some(kinds) = plain_type(graph, constraint) {
         return Demand::MemberKinds(kinds);
@@ -155,6 +156,8 @@ pub(crate) fn of_validators(graph: &Graph, node: Node) -> Vec<Demand> {
     demands
 }
 
+/// Whether a validator only limits the number of members, and the node is known to be within that
+/// limit.
 fn is_satisfied_count(graph: &Graph, node: Node, validator: &str, arguments: &[Value]) -> bool {
     let [Value::Number(limit)] = arguments else {
         return false;

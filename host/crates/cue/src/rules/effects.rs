@@ -55,6 +55,7 @@ pub(crate) struct Expansion {
     pub is_opaque: bool,
 }
 
+/// The effects on one node, with the effects on its members indexed by their keys.
 #[derive(Default)]
 struct NodeEffects {
     seen: Set<EffectId>,
@@ -63,6 +64,7 @@ struct NodeEffects {
     computed: Vec<Member<EffectId>>,
 }
 
+/// All skipped code of an evaluation, and the nodes that it might have affected.
 #[derive(Default)]
 pub(crate) struct Effects {
     pub causes: Vec<Cause>,
@@ -85,6 +87,7 @@ impl Effects {
         self.causes[self.get(id).cause]
     }
 
+    /// The effects on a node.
     pub fn of(&self, node: Node) -> &[EffectId] {
         self.nodes
             .get(&node)
@@ -106,7 +109,8 @@ impl Effects {
         Some(path)
     }
 
-    /// Notes what the node of a cause might have been unified with.
+    /// Records skipped code, and the `values` that the node of its cause might have been unified
+    /// with.
     pub fn record(&mut self, graph: &mut Graph, cause: Cause, values: Vec<Potential>) {
         self.causes.push(cause);
         for value in values {
@@ -124,15 +128,17 @@ impl Effects {
         }
     }
 
-    /// Gives `node` the effects that `target` gets from the structs around it. Those of the target's
-    /// own code are left out, because a reference evaluates that again.
+    /// Gives `node` the effects that `target` gets from the structs around it. Those of the
+    /// target's own code are left out, because a reference evaluates that again.
     pub fn inherit(&mut self, graph: &mut Graph, node: Node, target: Node) {
         if !self.is_empty() {
             self.inherit_except(graph, node, target, &mut Set::default());
         }
     }
 
-    /// In `*size | int`, what may override the default of `size` decides the whole choice too.
+    /// Gives a choice the effects on one of its forks, if that fork has disjuncts of its own and
+    /// may be the default. In `*size | int`, what may override the default of `size` decides the
+    /// whole choice too.
     pub fn inherit_from_fork(&mut self, graph: &mut Graph, node: Node, fork: Node) {
         let branch = graph.state(fork).and_then(|state| state.choices.last());
         if graph.has_disjuncts(fork) && branch.is_some_and(|branch| branch.mode != DefaultMode::Not)
@@ -143,6 +149,8 @@ impl Effects {
         }
     }
 
+    /// The recursion of [`Self::inherit`]. `seen` has the parents whose effects were already
+    /// brought up to date.
     fn inherit_except(
         &mut self,
         graph: &mut Graph,
@@ -155,6 +163,7 @@ impl Effects {
         if parent == NO_NODE || label == Label::NONE {
             return;
         }
+
         // A field can settle before its struct does.
         if !graph.seals_fields(parent) && seen.insert(parent) {
             let sources = graph.state(parent).map(|state| state.sources.clone());
@@ -164,6 +173,7 @@ impl Effects {
                 });
             }
         }
+
         for id in self.for_member(graph, parent, label) {
             self.add(graph, node, id);
         }
@@ -210,6 +220,8 @@ impl Effects {
         EffectId(self.all.len() - 1)
     }
 
+    /// Adds an effect to a node, unless the node has it already or it cannot change the value. Also
+    /// passes on the effects of the nodes that its value refers to.
     fn add(&mut self, graph: &mut Graph, node: Node, mut id: EffectId) {
         let is_type = matches!(self.get(id).value, Potential::Expr(expr, _) if matches!(graph.code().expr(expr), Expr::Kind(_)));
         // A value of another kind could only cause an error.
@@ -222,6 +234,7 @@ impl Effects {
         {
             return;
         }
+
         let mut expansion = self.expand(graph, id);
         // Data can have any key, and a computed label can be any name. If that counted in full, no
         // hosted node near them could be planned. The host compares what it applies with its plan.
@@ -239,6 +252,7 @@ impl Effects {
                 expansion = self.expand(graph, id);
             }
         }
+
         graph.count_heap((1 + expansion.members.len()) * MAP_ENTRY);
         let affected = self.nodes.entry(node).or_default();
         affected.effects.push(id);
@@ -254,6 +268,7 @@ impl Effects {
                 _ => affected.computed.push(*member),
             }
         }
+
         for target in &expansion.targets {
             stacker::maybe_grow(64 * 1024, 1024 * 1024, || {
                 self.inherit(graph, node, *target)
@@ -261,10 +276,13 @@ impl Effects {
         }
     }
 
+    /// Works out the kinds, members and references of an effect's value, and creates an effect for
+    /// each member. The result is cached.
     pub fn expand(&mut self, graph: &mut Graph, id: EffectId) -> Arc<Expansion> {
         if let Some(known) = &self.get(id).expansion {
             return Arc::clone(known);
         }
+
         let effect = self.get(id).clone();
         let outline = Outline::of(graph, &effect.value);
         let mut members = Vec::new();
@@ -281,6 +299,7 @@ impl Effects {
                 }
                 data_keys.push(key);
             }
+
             let is_by_chance =
                 effect.is_by_chance || !is_constraint && !matches!(key, Key::Label(_));
             let is_constraint = is_constraint || effect.only_overrides;
@@ -302,6 +321,7 @@ impl Effects {
                 value: self.push(graph, member_effect),
             });
         }
+
         let expansion = Arc::new(Expansion {
             kinds: outline.kinds,
             members,

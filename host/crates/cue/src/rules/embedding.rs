@@ -52,6 +52,7 @@ pub(crate) fn braced_info(
     if braces.explicit_open || !graph.occurrences.is_in_scope(occurrence) {
         return info;
     }
+
     let around = graph.occurrences.get(occurrence);
     let embedder = || {
         graph
@@ -64,6 +65,7 @@ pub(crate) fn braced_info(
     let is_whole = |literal: &StructLiteral| {
         graph.info(info).conditional || !encloses_embedding(graph, literal)
     };
+
     // Each of many iterations is embedded in its comprehension.
     let is_iteration =
         graph.info(info).conditional && graph.occurrences.get(around.parent).embedded;
@@ -93,12 +95,14 @@ pub(crate) fn of_reference(
     if !data.embedded || data.closing != Closing::No {
         return occurrence;
     }
+
     // Literals are in the order of their frames, unless one was repeated.
     let structs = &graph.node(node).structs;
     let around = match structs.binary_search_by_key(&conjunct.env, |one| one.frame) {
         Ok(at) => structs.get(at),
         Err(_) => structs.iter().find(|one| one.frame == conjunct.env),
     };
+
     let literal =
         around.and_then(|StructInfo { literal, .. }| graph.code().struct_literal(*literal));
     let embeds = |declared: &Declared| matches!(declared, Declared::Embedding(value) if *value == conjunct.expr);
@@ -133,6 +137,8 @@ pub(crate) fn copy_occurrences(
         .iter()
         .map(|conjunct| graph.info(conjunct.info).occurrence)
         .collect();
+
+    // Only the part of the tree from the common ancestor down needs to be copied.
     let top = originals
         .iter()
         .copied()
@@ -140,6 +146,8 @@ pub(crate) fn copy_occurrences(
     let Some(top) = top.filter(|top| originals.iter().any(|original| original != top)) else {
         return Vec::new();
     };
+
+    // Occurrences that share an ancestor must share its copy.
     let mut copies = Map::from_iter([(top, base)]);
     let copy = |mut at: OccurrenceId| {
         let mut missing = OccurrenceList::new();
@@ -170,6 +178,8 @@ pub(crate) fn literal_info(
     if !structure.grouped {
         return embedding_literal(graph, structure, info);
     }
+
+    // The literal is a file. Reuse the occurrence of another file of the package, if there is one.
     let grouped = |literal: StructId| {
         graph
             .code()
@@ -189,6 +199,7 @@ pub(crate) fn literal_info(
                 .occurrences
                 .is_literal_of(graph.info(*other).occurrence, around)
         });
+
     match other {
         Some(other) => {
             let occurrence = graph.info(other).occurrence;
@@ -227,6 +238,7 @@ pub(crate) fn is_closed_once(graph: &Graph, definition: Node, node: Node) -> boo
             .any(|conjunct| graph.code().calls_close(conjunct.expr))
 }
 
+/// Whether a conjunct has the form `x...`.
 pub(crate) fn is_opened(graph: &Graph, conjunct: Conjunct) -> bool {
     matches!(graph.code().expr(conjunct.expr), Expr::Open(_))
 }

@@ -27,6 +27,7 @@ pub(crate) fn digest(graph: &Graph, value: Disjunct, depth: u32) -> u64 {
         Disjunct::Scalar(_) | Disjunct::Kinds(_) => return hasher.hash_one(value),
         Disjunct::Node(node) => graph.node(graph.deref(node)),
     };
+
     let own = data
         .scalar
         .map_or(0, |scalar| digest(graph, Disjunct::Scalar(scalar), 0));
@@ -54,12 +55,14 @@ pub(crate) fn same_constraints(graph: &Graph, a: Node, b: Node) -> bool {
     if is_concrete(a) && is_concrete(b) {
         return true;
     }
+
     let none = NodeState::default();
     let p = graph.state(a).unwrap_or(&none);
     let q = graph.state(b).unwrap_or(&none);
     if p.bounds.len() != q.bounds.len() || p.validators.len() != q.validators.len() {
         return false;
     }
+
     let bound = |x: &Bound| {
         q.bounds
             .iter()
@@ -88,6 +91,8 @@ pub(crate) fn same_optional_fields(graph: &Graph, a: Node, b: Node) -> bool {
         };
         one.label == other.label && comparison.same_slot(one.slot, other.slot, 0)
     };
+
+    // Both lists are sorted by label, so one pass finds the candidates for each field.
     let covered = |some: &[OptionalField], all: &[OptionalField]| {
         let mut rest = all;
         some.iter().all(|one| {
@@ -101,6 +106,7 @@ pub(crate) fn same_optional_fields(graph: &Graph, a: Node, b: Node) -> bool {
                 .any(|other| same(one, other))
         })
     };
+
     // Forks of one node mostly list the same fields in the same order.
     let in_order = x.len() == y.len() && x.iter().zip(&y).all(|(one, other)| same(one, other));
     in_order || covered(&x, &y) && covered(&y, &x)
@@ -114,7 +120,7 @@ pub(crate) fn optional_labels(graph: &Graph, node: Node) -> Vec<Label> {
     labels
 }
 
-/// Sorted by label.
+/// The optional fields that the literals of a node declare and that are not set, sorted by label.
 fn optional_fields(graph: &Graph, node: Node) -> Vec<OptionalField> {
     let mut out = Vec::new();
     for StructInfo { literal, frame, .. } in &graph.node(node).structs {
@@ -149,6 +155,8 @@ struct SyntaxComparison<'g> {
 }
 
 impl SyntaxComparison<'_> {
+    /// Whether the values of two fields or elements are the same. The frame of an alias counts as
+    /// one more level of `depth`.
     fn same_slot(&self, a: Slot, b: Slot, depth: u32) -> bool {
         let is_itself = a == b && versions::same_frame(self.graph, self.frames.0, self.frames.1);
         is_itself
@@ -156,6 +164,8 @@ impl SyntaxComparison<'_> {
                 && self.same_expression(a.value, b.value, depth + u32::from(a.framed))
     }
 
+    /// Whether two expressions are written alike and refer to the same fields. Forms that are not
+    /// listed here count as different.
     fn same_expression(&self, a: ExprId, b: ExprId, depth: u32) -> bool {
         let code = self.graph.code();
         stacker::maybe_grow(64 * 1024, 1024 * 1024, || {
@@ -164,6 +174,7 @@ impl SyntaxComparison<'_> {
                     x @ (Expr::Kind(_) | Expr::Text(_) | Expr::Int(_) | Expr::Bool(_) | Expr::Null),
                     y,
                 ) => x == y,
+
                 (
                     Expr::Bound {
                         operator: p,
@@ -174,9 +185,11 @@ impl SyntaxComparison<'_> {
                         operand: y,
                     },
                 ) => p == q && self.same_expression(x, y, depth),
+
                 (Expr::Field { up: x, label: p }, Expr::Field { up: y, label: q }) => {
                     p == q && self.same_scope(x, y, depth)
                 }
+
                 (Expr::Unify(x), Expr::Unify(y)) | (Expr::Disjunction(x), Expr::Disjunction(y)) => {
                     x.count == y.count
                         && code
@@ -184,6 +197,7 @@ impl SyntaxComparison<'_> {
                             .zip(code.marked_operands(y))
                             .all(|(x, y)| x.1 == y.1 && self.same_expression(x.0, y.0, depth))
                 }
+
                 (Expr::List(x), Expr::List(y)) => code
                     .list(ListId(x))
                     .zip(code.list(ListId(y)))
@@ -193,6 +207,7 @@ impl SyntaxComparison<'_> {
                                 .zip(y)
                                 .all(|(x, y)| self.same_element(*x, *y, depth))
                     }),
+
                 (Expr::Struct(x), Expr::Struct(y)) => {
                     let x = code.declarations(StructId(x));
                     let y = code.declarations(StructId(y));
@@ -206,7 +221,8 @@ impl SyntaxComparison<'_> {
         })
     }
 
-    /// Whether two references start in the same scope, each so many frames up.
+    /// Whether two references start in the same scope, given that they go `a` and `b` frames up.
+    /// The first `depth` frames belong to the compared expressions themselves.
     fn same_scope(&self, a: u32, b: u32, depth: u32) -> bool {
         match (a.checked_sub(depth), b.checked_sub(depth)) {
             (Some(a), Some(b)) => versions::same_frame(

@@ -53,7 +53,8 @@ pub(crate) fn fail_at(
     graph.fail(node, bottom);
 }
 
-/// The error of a comparison with a field that may still be added.
+/// Turns an incomplete error into a cycle error, for a comparison with a field that may still be
+/// added. Any other error is returned as it is.
 pub(crate) fn as_cycle(graph: &mut Graph, tracer: &Tracer, bottom: BottomId) -> BottomId {
     match graph.bottom_data(bottom).cloned() {
         Some(data) if data.code == ErrorCode::Incomplete => create(
@@ -89,8 +90,8 @@ pub(crate) fn disjunction_code(graph: &Graph, failed: &[BottomId]) -> ErrorCode 
         .unwrap_or(ErrorCode::Eval)
 }
 
-/// The error of a call whose argument has this one. An argument that waits for the call's result is
-/// merely not concrete.
+/// The error of a call whose argument has the error `bottom`. A cycle becomes an incomplete error,
+/// because an argument that waits for the call's result is merely not concrete.
 pub(crate) fn of_argument(graph: &mut Graph, bottom: BottomId) -> BottomId {
     match graph
         .bottom_data(bottom)
@@ -121,6 +122,7 @@ pub(crate) fn as_final(graph: &mut Graph, tracer: &Tracer, bottom: BottomId, at:
     }
 }
 
+/// Fails a node with a structural cycle, at `expr` unless that is `ExprId::NONE`.
 pub(crate) fn fail_structural(graph: &mut Graph, tracer: &Tracer, node: Node, expr: ExprId) {
     let spans = if expr == ExprId::NONE {
         Vec::new()
@@ -272,6 +274,7 @@ pub(crate) fn node_culprit(graph: &Graph, node: Node) -> Culprit {
         Expr::Unify(operands) => code.operand_ids(operands).filter_map(list).find(is_plain),
         _ => list(conjunct.expr).filter(is_plain),
     };
+
     match (data.scalar, data.kinds, data.structs.as_slice()) {
         (Some(scalar), ..) => Culprit::Scalar(scalar),
         (_, Kinds::STRUCT, [only]) => Culprit::Struct(only.literal),

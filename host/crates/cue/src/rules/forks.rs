@@ -11,7 +11,7 @@ use crate::graph::{
 use crate::limits::Budget;
 use crate::program::ExprId;
 
-/// The branch that was chosen for a disjunction, if the node is a fork.
+/// The branch that a fork has chosen for the disjunction `conjunct`, with its default mode.
 pub(crate) fn choice(
     graph: &Graph,
     node: Node,
@@ -23,6 +23,9 @@ pub(crate) fn choice(
         .choices
         .iter()
         .find(|choice| same_disjunction(graph, (choice.expr, choice.env), of))?;
+
+    // Each fork repeats a call of `or` and gets new ids for its branches, so those are matched by
+    // position.
     let branch = match (
         or_branches(graph, choice.expr),
         or_branches(graph, conjunct.expr),
@@ -57,7 +60,8 @@ fn or_branches(graph: &Graph, expr: ExprId) -> Option<(ExprId, &[ExprId])> {
     }
 }
 
-/// Makes a node for each branch.
+/// Creates a fork of a node for each of the `branches`. A fork starts with the conjuncts and the
+/// earlier choices of the node.
 pub(crate) fn create(
     graph: &mut Graph,
     budget: &mut Budget,
@@ -80,12 +84,14 @@ pub(crate) fn create(
     let (choices, canonical) = graph.state(node).map_or((ThinVec::new(), node), |state| {
         (state.choices.clone(), state.canonical.unwrap_or(node))
     });
+
     let mut live = Vec::new();
     for branch in branches {
         budget.count_branch();
         let fork = graph.new_node(parent, label, presence);
         graph.node_mut(fork).flags = keep | Flags::FORKED;
         graph.node_mut(fork).conjuncts.clone_from(&conjuncts);
+
         let mut own = choices.clone();
         own.push(ChosenBranch {
             expr: disjunction.expr,
@@ -98,6 +104,7 @@ pub(crate) fn create(
         graph.timeline.note(fork, Subject::Fork);
         live.push(fork);
     }
+
     graph.state_mut(node).forks = Some(Box::new(Forks {
         disjunction: (disjunction.expr, disjunction.env),
         live,

@@ -45,6 +45,7 @@ pub(super) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
     if graph.has_disjuncts(node) || bottom != BottomId::NONE && !graph.code_of(bottom).is_final() {
         return;
     }
+
     for (arc, conjunct) in refused_fields(graph, node) {
         let reason = Reason::NotAllowed(graph.node(arc).label, node);
         let spans = vec![spans::of_field(graph, arc, conjunct)];
@@ -53,11 +54,14 @@ pub(super) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
     }
 }
 
+/// The fields that a conjunction inside an opened value declares but does not allow, each with the
+/// conjunct that declares it.
 fn refused_fields(graph: &Graph, node: Node) -> Vec<(Node, Conjunct)> {
     let mut requirements = requirements(graph, node);
     if requirements.is_empty() {
         return Vec::new();
     }
+
     let occurrences = &graph.occurrences;
     let accepts = |requirement: &ConjunctionRequirement, evidence: OccurrenceId| {
         occurrences.is_ancestor(requirement.conjunction, evidence)
@@ -65,6 +69,7 @@ fn refused_fields(graph: &Graph, node: Node) -> Vec<(Node, Conjunct)> {
     };
     let open = closedness::open_evidence(graph, node);
     requirements.retain(|requirement| !open.iter().any(|one| accepts(requirement, *one)));
+
     let occurrence = |conjunct: &Conjunct| graph.info(conjunct.info).occurrence;
     let refusal = |&arc: &Node| {
         let field = graph.node(arc);
@@ -83,6 +88,8 @@ fn refused_fields(graph: &Graph, node: Node) -> Vec<(Node, Conjunct)> {
     graph.node(node).arcs.iter().filter_map(refusal).collect()
 }
 
+/// The closing occurrences that apply to a node within a conjunction, although `x...` reopens them
+/// further out.
 fn requirements(graph: &Graph, node: Node) -> Vec<ConjunctionRequirement> {
     let mut found = Vec::new();
     let mut seen = Set::default();

@@ -17,8 +17,8 @@ fn is_sole_conjunct(graph: &Graph, node: Node, expr: ExprId) -> bool {
     matches!(graph.node(node).conjuncts.as_slice(), [only] if graph.code().is_wrapper_of(only.expr, expr))
 }
 
-/// Whether a reference is the whole value of one of a node's declarations, and the others are `_` or
-/// come from a definition or a pattern.
+/// Whether a reference is the whole value of one of a node's declarations, and the others are `_`
+/// or come from a definition or a pattern.
 pub(crate) fn is_passed(graph: &Graph, node: Node, reference: ExprId) -> bool {
     let is_value = |conjunct: &Conjunct| graph.code().may_yield(conjunct.expr, reference);
     let is_constraint = |conjunct: &Conjunct| {
@@ -34,7 +34,7 @@ pub(crate) fn is_passed(graph: &Graph, node: Node, reference: ExprId) -> bool {
             .all(|conjunct| is_value(conjunct) || is_constraint(conjunct))
 }
 
-/// Records the target of a reference.
+/// Records that a node has followed the reference `conjunct` to `target`.
 pub(crate) fn note_origin(graph: &mut Graph, node: Node, target: Node, conjunct: Conjunct) {
     // A reference is bare if it is the node's only conjunct, or the only conjunct of a bare
     // reference's target.
@@ -46,6 +46,7 @@ pub(crate) fn note_origin(graph: &mut Graph, node: Node, target: Node, conjunct:
             || graph
                 .state(node)
                 .is_some_and(|state| state.origins.iter().any(leads)));
+
     let expr = conjunct.expr;
     let origins = &mut graph.state_mut(node).origins;
     let followed = Followed { target, bare, expr };
@@ -106,6 +107,7 @@ pub(crate) fn rebase(
             info.via = from.via;
         }
     }
+
     if from.trace != TraceId::NONE {
         info.trace = tracer.traces.union(info.trace, from.trace);
     }
@@ -114,6 +116,8 @@ pub(crate) fn rebase(
     } else {
         graph.push_info(info)
     };
+
+    // A value alias (`X=value`) has to mean the referring node from now on.
     let env = match graph.code().carried.binary_search(&conjunct.expr) {
         Ok(_) => {
             let alias = graph.frame(conjunct.env);

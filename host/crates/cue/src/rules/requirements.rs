@@ -17,7 +17,8 @@ pub(crate) struct OriginalWithMissingInput {
 }
 
 impl OriginalWithMissingInput {
-    /// Whether the copy's `field` for the input has been given `value` on purpose.
+    /// Whether the copy has supplied the missing input on purpose. `field` is the input's
+    /// counterpart in the copy, and `value` is the node that has its value.
     pub fn is_completed(&self, graph: &Graph, field: Node, value: Node) -> bool {
         let declared = &graph.node(self.input).conjuncts;
         let (copied, added): (Vec<&Conjunct>, Vec<_>) = graph
@@ -25,6 +26,7 @@ impl OriginalWithMissingInput {
             .conjuncts
             .iter()
             .partition(|one| declared.iter().any(|other| other.expr == one.expr));
+
         // Data gets its schema from another declaration, or from a pattern.
         let is_single = graph.node(self.whole).conjuncts.len() == 1;
         let is_tag = graph.node(self.input).presence == Presence::Member;
@@ -39,6 +41,7 @@ impl OriginalWithMissingInput {
         {
             return true;
         }
+
         let is_hidden = graph.has(self.whole, Flags::TEMPLATE | Flags::BINDING)
             || graph
                 .ancestors(self.input)
@@ -51,6 +54,7 @@ impl OriginalWithMissingInput {
         } else {
             is_hidden && (is_single || is_tag) && graph.default_of(value).is_some()
         };
+
         // `_function & {in: names}` passes a value on, whatever that value is.
         let is_passed = |one: &Conjunct| {
             let mut origins = graph
@@ -84,6 +88,7 @@ pub(crate) fn references(graph: &Graph, info: InfoId) -> impl Iterator<Item = &R
     std::iter::successors(get(graph.info(info).references), move |one| get(one.next))
 }
 
+/// The references to definitions that a conjunct has come through.
 fn definitions(graph: &Graph, info: InfoId) -> impl Iterator<Item = &Reference> {
     references(graph, info).filter(|one| graph.is_definition(one.target))
 }
@@ -94,7 +99,7 @@ fn is_imposed(graph: &Graph, conjunct: &Conjunct, top: Node) -> bool {
         || definitions(graph, conjunct.info).any(|one| one.level >= graph.node(top).level)
 }
 
-/// Whether a conjunct has come through no definition or pattern that another has not.
+/// Whether every definition and pattern that `one` has come through is shared by `other`.
 fn is_beside(graph: &Graph, one: &Conjunct, other: &Conjunct) -> bool {
     [CycleType::No, graph.info(other.info).cycle].contains(&graph.info(one.info).cycle)
         && definitions(graph, one.info)

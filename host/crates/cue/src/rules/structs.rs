@@ -7,7 +7,8 @@ use crate::intern::Label;
 use crate::program::{ComprehensionId, Declared, Expr, Presence, StructId};
 use crate::{Kinds, Node};
 
-/// Finds or makes the arc of a label, without conjuncts. Returns whether it is new.
+/// Finds or creates the arc of a label, without adding conjuncts. An existing arc gets the stronger
+/// of the two presences. Returns the arc, and whether it is new.
 pub(crate) fn insert_arc(
     graph: &mut Graph,
     tracer: &Tracer,
@@ -27,6 +28,7 @@ pub(crate) fn insert_arc(
         }
         return (arc, false);
     }
+
     if graph.has(node, Flags::SIZED) && presence == Presence::Member && label.is_regular() {
         let text = format!(
             "adding field {} is not allowed: the fields have already been counted",
@@ -70,6 +72,7 @@ pub(crate) fn is_validated_empty_struct(graph: &Graph, node: Node) -> bool {
     {
         return false;
     }
+
     let has_comprehension = |one: &StructInfo| {
         graph
             .code()
@@ -162,6 +165,7 @@ pub(crate) fn missing_fields(graph: &Graph, node: Node) -> usize {
             .find(|arc| arc.label == label)
             .map(|arc| arc.presence)
     };
+
     let mut missing: Vec<Label> = Vec::new();
     for StructInfo { literal, .. } in &graph.node(node).structs {
         let Some(structure) = graph.code().struct_literal(*literal) else {

@@ -46,6 +46,8 @@ pub(crate) fn sort_by_input(graph: &mut Graph, node: Node) {
 /// ones in a cycle into the order in which they are written. All other tasks keep their places.
 pub(crate) fn sort_guarded(graph: &mut Graph, tracer: &Tracer, node: Node, cycle: &Set<TaskCode>) {
     let tasks: Vec<_> = graph.tasks_near(node, &[]).copied().collect();
+
+    // The guards of a task are the answers that the conditions around it depend on.
     let guard = |at: &usize| {
         tracer
             .traces
@@ -62,6 +64,8 @@ pub(crate) fn sort_guarded(graph: &mut Graph, tracer: &Tracer, node: Node, cycle
     if places.iter().all(|at| guard(at) == guard(&places[0])) {
         return;
     }
+
+    // The guarded tasks swap places among themselves.
     let mut sorted = places.clone();
     let mut ranks: Vec<usize> = (0..tasks.len()).collect();
     sorted.sort_by_key(|at| spans::of_task(graph, tasks[*at].code()));
@@ -71,8 +75,8 @@ pub(crate) fn sort_guarded(graph: &mut Graph, tracer: &Tracer, node: Node, cycle
     reorder(graph, node, tasks, ranks);
 }
 
-/// If a cycle has a task that waits for a missing field of a nested struct, adds all others that do,
-/// so that they keep their order.
+/// If a cycle has a task that waits for a missing field of a nested struct, adds all other such
+/// tasks to the cycle, so that they keep their order.
 pub(crate) fn join_tests(graph: &Graph, node: Node, cycle: &mut Set<TaskCode>) {
     let is_test = |task: &&Task| matches!(graph.finality.wait_of(node, **task), Some(Wait::Field(whole, _)) if whole != node);
     let tests: Vec<_> = graph
@@ -85,6 +89,7 @@ pub(crate) fn join_tests(graph: &Graph, node: Node, cycle: &mut Set<TaskCode>) {
     }
 }
 
+/// Puts the tasks of a node into the order of their `ranks`. Tasks of equal rank keep their order.
 fn reorder(graph: &mut Graph, node: Node, tasks: Vec<Task>, ranks: Vec<usize>) {
     if ranks.is_sorted() {
         return;
@@ -99,13 +104,15 @@ fn reorder(graph: &mut Graph, node: Node, tasks: Vec<Task>, ranks: Vec<usize>) {
     }
 }
 
-/// The first pass in which each task can finish.
+/// The first pass in which each task can finish, or `usize::MAX` for a task in or behind a cycle.
 fn passes(graph: &Graph, node: Node, tasks: &[Task]) -> Vec<usize> {
     let positions: Map<_, usize> = tasks
         .iter()
         .enumerate()
         .filter_map(|(at, task)| Some((key_of(task)?, at)))
         .collect();
+
+    // Link each task to the tasks that read what it adds.
     let mut readers: Vec<Vec<usize>> = vec![Vec::new(); tasks.len()];
     let mut awaited = vec![0_usize; tasks.len()];
     for (reader, task) in tasks.iter().enumerate() {
@@ -118,6 +125,9 @@ fn passes(graph: &Graph, node: Node, tasks: &[Task]) -> Vec<usize> {
             }
         }
     }
+
+    // Visit the tasks in topological order. A reader that stands before its adder needs one more
+    // pass.
     let mut earliest = vec![0_usize; tasks.len()];
     let mut passes = vec![usize::MAX; tasks.len()];
     let mut ready: Vec<usize> = (0..tasks.len()).filter(|at| awaited[*at] == 0).collect();
@@ -145,6 +155,7 @@ fn read_paths(graph: &Graph, node: Node, task: Task) -> Vec<Vec<Label>> {
     let Task::Comprehension { id, env, .. } = task else {
         return Vec::new();
     };
+
     let code = graph.code();
     let mut open = Vec::new();
     let mut paths = Vec::new();
@@ -162,6 +173,8 @@ fn read_paths(graph: &Graph, node: Node, task: Task) -> Vec<Vec<Label>> {
             _ => break,
         }
     }
+
+    // Take the operators and calls apart, down to the references.
     while let Some(expr) = open.pop() {
         match code.expr(expr) {
             Expr::Not(operand) | Expr::Negate(operand) => open.push(operand),
@@ -192,6 +205,7 @@ fn adders(
         .collect()
 }
 
+/// The identity of a task, if it is a comprehension.
 fn key_of(task: &Task) -> Option<ComprehensionKey> {
     if let Task::Comprehension { id, env, info } = *task {
         Some((id, env, info))

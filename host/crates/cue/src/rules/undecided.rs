@@ -44,6 +44,8 @@ pub(crate) fn cause(graph: &Graph, tracer: &mut Tracer, value: Node) -> Option<T
         }
         if let Some(state) = graph.state(node) {
             causes.extend(state.open.iter().map(|(_, trace)| *trace));
+
+            // Collecting into an `Option` gives no cause if any alternative has none.
             if !state.disjuncts.is_empty() {
                 let of_all = state.disjuncts.iter().map(|(disjunct, _)| match disjunct {
                     Disjunct::Node(fork) if graph.deref(*fork) != node => {
@@ -71,6 +73,7 @@ fn constrains_unknown(graph: &Graph, node: Node) -> bool {
             || graph.state(node).is_some_and(|state| state.list.is_some()))
 }
 
+/// The fields and elements of a node that are present, without its definitions.
 fn members(graph: &Graph, node: Node) -> impl Iterator<Item = Node> {
     graph.node(node).arcs.iter().copied().filter(|arc| {
         let arc = graph.node(*arc);

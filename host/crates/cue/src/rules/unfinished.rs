@@ -25,6 +25,7 @@ pub(crate) enum Obstacle {
     Value,
 }
 
+/// The error that has kept a variant from being evaluated, and its category.
 #[derive(Clone, Copy)]
 pub(crate) struct Unfinished {
     pub obstacle: Obstacle,
@@ -46,7 +47,8 @@ pub(crate) struct FailedFork<'g> {
 }
 
 impl FailedFork<'_> {
-    /// `None` if the branch is not a struct, or if any of its errors rules it out.
+    /// Finds the error that has kept the fork from being evaluated. Returns `None` if the branch is
+    /// not a struct, or if any of its errors rules the branch out.
     pub fn unfinished(&self) -> Option<Unfinished> {
         let graph = self.graph;
         let fork = self.graph.deref(self.fork);
@@ -62,6 +64,7 @@ impl FailedFork<'_> {
             let members = arcs.filter(|arc| graph.node(**arc).presence != Presence::Optional);
             open.extend(members.map(|arc| (*arc, depth + 1)));
         }
+
         found.filter(|found| {
             self.adds_struct()
                 || self.exhausted.contains_key(&fork)
@@ -79,11 +82,13 @@ impl FailedFork<'_> {
             && list.arcs.iter().any(is_struct)
     }
 
-    /// Judges the error of a node in the fork.
+    /// Judges the error of a node in the fork. Returns `None` if the error rules the branch out.
     pub fn classify(&self, node: Node) -> Option<Unfinished> {
         self.classify_error(node, self.graph.node(node).bottom)
     }
 
+    /// Like [`Self::classify`], for an `error` that may also be one part of the node's failed
+    /// disjunction.
     fn classify_error(&self, node: Node, error: BottomId) -> Option<Unfinished> {
         let graph = self.graph;
         let data = self.graph.bottom_data(error)?;
@@ -123,6 +128,7 @@ impl FailedFork<'_> {
             _ if template.is_some() => Obstacle::Template,
             _ => Obstacle::Value,
         };
+
         // Variants without a default are told apart by the inputs that they can work with.
         let is_unsuited = self.mode != DefaultMode::Is && !errors::is_undefined(graph, error);
         let is_choice =
@@ -145,6 +151,8 @@ impl FailedFork<'_> {
             .take_while(move |at| self.graph.node(*at).level > level)
     }
 
+    /// The nearest definition at or above a node within the fork. A hidden struct counts too,
+    /// unless the node's error is final.
     fn template_around(&self, node: Node) -> Option<Node> {
         self.path_to(node).find(|at| {
             let data = self.graph.node(*at);
@@ -163,12 +171,14 @@ impl FailedFork<'_> {
         if node == fork {
             return is_in_operand(graph, self.branch, fork, error);
         }
+
         let is_lookup = |one: &Conjunct| is_in_operand(graph, one.expr, node, error);
         if (graph.is_composite(node) || graph.has_structure(node))
             && !graph.node(node).conjuncts.iter().any(is_lookup)
         {
             return false;
         }
+
         // A named variant stands for more than one value, so its other scalars count too.
         let is_named = graph.code().is_reference(self.branch);
         let is_replaced = |arc: &Node, other: Node| {
@@ -182,6 +192,7 @@ impl FailedFork<'_> {
                 None => data.bottom != BottomId::NONE && data.structs.is_empty(),
             }
         };
+
         self.survivors.iter().any(|other| {
             let other = graph.default_node(graph.deref(*other)).unwrap_or(*other);
             graph
@@ -192,7 +203,8 @@ impl FailedFork<'_> {
         })
     }
 
-    /// Whether a structural cycle leads through the choice itself, as in `#List: next: #List | null`.
+    /// Whether a structural cycle leads through the choice itself, as in `#List: next: #List |
+    /// null`.
     fn ends_recursion(&self, node: Node) -> bool {
         let graph = self.graph;
         let is_around = |target: Node| {
@@ -203,6 +215,7 @@ impl FailedFork<'_> {
                         .any(|own| versions::same_node(graph, own, target))
             })
         };
+
         let mut conjuncts = graph.node(self.fork).conjuncts.iter();
         let cyclic = self
             .path_to(node)
@@ -218,7 +231,8 @@ impl FailedFork<'_> {
     }
 }
 
-/// Whether the error of a node is that of a reference or a call that an expression consists of.
+/// Whether the error of a node has arisen in a reference or a call that `expr` consists of, rather
+/// than inside one of its literals.
 pub(crate) fn is_in_operand(graph: &Graph, expr: ExprId, node: Node, error: &BottomData) -> bool {
     let code = graph.code();
     let origins = graph.state(node).map_or(&[][..], |state| &state.origins);
@@ -275,7 +289,7 @@ fn has_validators(graph: &Graph, node: Node) -> bool {
         .is_some_and(|state| !state.validators.is_empty())
 }
 
-/// Whether `other` has each field that a struct has.
+/// Whether `other` has each regular field and element that `node` has.
 fn has_same_fields(graph: &Graph, node: Node, other: Node) -> bool {
     let mut arcs = graph.data_arcs(graph.deref(node)).into_iter();
     arcs.all(|arc| graph.field(other, graph.node(arc).label).is_some())

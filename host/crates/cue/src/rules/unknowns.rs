@@ -52,6 +52,7 @@ pub(crate) fn result_kinds(operator: Operator, left: Kinds, right: Kinds) -> Kin
     }
 }
 
+/// Creates the error for an unknown of the kinds `found`, where one of `wanted` is needed.
 pub(crate) fn wrong_type(
     graph: &mut Graph,
     tracer: &Tracer,
@@ -73,7 +74,8 @@ pub(crate) fn wrong_type(
     )
 }
 
-/// A field or element of an unknown.
+/// Selects a field or an element from an unknown of these `kinds`. The part gets its type from the
+/// `declared` type of the whole, if there is one.
 pub(crate) fn select_unknown(
     graph: &mut Graph,
     tracer: &Tracer,
@@ -86,6 +88,7 @@ pub(crate) fn select_unknown(
     if !label.is_index() && !label.is_regular() {
         return Target::Unknown(Kinds::TOP, None);
     }
+
     let wanted = if label.is_index() {
         Kinds::LIST
     } else {
@@ -94,6 +97,7 @@ pub(crate) fn select_unknown(
     if !kinds.intersects(wanted) {
         return Target::Bottom(wrong_type(graph, tracer, kinds, wanted, expr, at));
     }
+
     let Some(declared) = declared.map(|declared| graph.code().non_null_type(declared)) else {
         return Target::Unknown(Kinds::TOP, None);
     };

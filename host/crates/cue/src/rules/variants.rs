@@ -17,6 +17,7 @@ use crate::program::{
 };
 use crate::{Kinds, Node, Set};
 
+/// A branch of a disjunction that was tried on a fork, with what is needed to judge its errors.
 pub(crate) struct TriedBranch<'g> {
     pub graph: &'g Graph,
     pub branch: ExprId,
@@ -46,6 +47,9 @@ impl<'g> TriedBranch<'g> {
         None
     }
 
+    /// Returns `error` if it is a mistake in the branch itself. A nested disjunction that has
+    /// failed also counts if each of its branches has a mistake, and then the first of those is
+    /// returned.
     pub fn mistake_in(&self, error: BottomId) -> Option<BottomId> {
         if error == BottomId::NONE {
             return None;
@@ -66,6 +70,7 @@ impl<'g> TriedBranch<'g> {
             Reason::Explicit | Reason::Custom(_) | Reason::Structural | Reason::Failed(_) => false,
             _ => self.contradicts_itself(node) || self.mixes_types(node),
         };
+
         match &data.reason {
             Reason::Disjunction(parts) if !is_mistake => {
                 let all = parts.iter().map(|part| self.mistake_in(*part));
@@ -75,7 +80,8 @@ impl<'g> TriedBranch<'g> {
         }
     }
 
-    /// `None` for code that the branch has not brought in.
+    /// The references that lead from the code of the branch to the code `at`, which has reached the
+    /// fork with `info`. Returns `None` for code that the branch has not brought in.
     fn route(&self, at: Span, info: InfoId) -> Option<Route<'g>> {
         let graph = self.graph;
         let level = self.graph.node(self.fork).level;
@@ -91,10 +97,12 @@ impl<'g> TriedBranch<'g> {
         Some(route.split_off(first))
     }
 
+    /// Like [`Self::route`], for a conjunct.
     fn route_of(&self, conjunct: &Conjunct) -> Option<Route<'g>> {
         self.route(spans::of_expr(self.graph, conjunct.expr), conjunct.info)
     }
 
+    /// The route to a struct literal, if the branch brings it in whatever its inputs are.
     fn fixed_route_of(&self, literal: &StructInfo) -> Option<Route<'g>> {
         let at = self.graph.code().struct_literal(literal.literal)?.span;
         self.route(at, literal.info)
@@ -114,19 +122,22 @@ impl<'g> TriedBranch<'g> {
         self.graph.info(info).hosted != Hosted::No
     }
 
-    /// `#File & {nmae: "a"}`, but not `#File & input`.
+    /// Whether the branch both declares a field and closes the struct that refuses it. That is so
+    /// in `#File & {nmae: "a"}`, but not in `#File & input`.
     fn refuses_own_field(&self, field: Node) -> bool {
         let graph = self.graph;
         let data = self.graph.node(field);
         let Some(route) = data.conjuncts.iter().find_map(|one| self.route_of(one)) else {
             return false;
         };
+
         let occurrence = |info| graph.info(info).occurrence;
         let state = graph.state(data.parent).into_iter();
         let mut refusing = state.flat_map(|state| &state.requirements).filter(|by| {
             let mut evidence = data.conjuncts.iter().map(|one| occurrence(one.info));
             !evidence.any(|one| graph.occurrences.accepts_evidence(**by, one))
         });
+
         refusing.any(|by| {
             let literals: Vec<_> = graph
                 .node(data.parent)
@@ -197,6 +208,7 @@ impl<'g> TriedBranch<'g> {
                     .is_some_and(|route| self.is_fixed(&route))
             })
         };
+
         let mut all: Vec<_> = own(node).collect();
         for origin in graph
             .state(node)
@@ -207,6 +219,7 @@ impl<'g> TriedBranch<'g> {
                 all.extend(own(origin.target));
             }
         }
+
         let kinds = all.iter().map(|one| graph.code().possible_kinds(one.expr));
         kinds.fold(Kinds::TOP, |all, kinds| all & kinds) == Kinds::NONE
             && self.always_unifies(node, &all)
@@ -222,6 +235,7 @@ impl<'g> TriedBranch<'g> {
         let Some(shortest) = routes.iter().min_by_key(|route| route.len()) else {
             return false;
         };
+
         // `ok: true, if size > 9 {ok: false}` rules a branch out on purpose.
         let is_assertion = |code: &LoweredComprehension| {
             let inside = all.iter().zip(&routes).filter(|(one, route)| {
@@ -230,6 +244,7 @@ impl<'g> TriedBranch<'g> {
             });
             (1..all.len().max(2)).contains(&inside.count())
         };
+
         let level = graph.node(self.fork).level;
         let around = graph.ancestors(node).map(|at| graph.node(at));
         let literals = around
@@ -254,11 +269,13 @@ impl<'g> TriedBranch<'g> {
         if !self.failed_selectors.contains(&error) {
             return false;
         }
+
         let conjuncts = &graph.node(node).conjuncts;
         let is_own = conjuncts.iter().any(|one| self.route_of(one).is_some());
         if is_unknown_template(graph, error) {
             return is_own || node == self.fork;
         }
+
         let is_field = graph.node(node).level > graph.node(self.fork).level;
         graph.is_final(error)
             && !literals.iter().any(|one| may_declare(graph, one, label))
@@ -270,7 +287,8 @@ impl<'g> TriedBranch<'g> {
     }
 }
 
-/// Whether an error is that of a definition which a package lacks, or a template which the host does.
+/// Whether an error is that of a definition which a package lacks, or a template which the host
+/// does.
 pub(crate) fn is_unknown_template(graph: &Graph, error: BottomId) -> bool {
     let Some(Reason::Undefined(label, whole)) = graph.bottom_data(error).map(|data| &data.reason)
     else {
@@ -284,6 +302,7 @@ pub(crate) fn is_unknown_template(graph: &Graph, error: BottomId) -> bool {
         || attributes.any(|list| graph.has_attribute(list, "@templates()"))
 }
 
+/// Whether the span `inner` lies within `outer`.
 pub(crate) fn contains(outer: Span, inner: Span) -> bool {
     outer != NOWHERE
         && outer.file == inner.file
@@ -291,12 +310,14 @@ pub(crate) fn contains(outer: Span, inner: Span) -> bool {
         && inner.end <= outer.end
 }
 
-/// A definition that is declared twice, or is a scalar, may serve as a parameter instead.
+/// Whether a node is a definition that serves as a type. A definition that is declared twice, or is
+/// a scalar, may serve as a parameter instead.
 fn is_type(graph: &Graph, target: Node) -> bool {
     graph.is_definition(target)
         && matches!(&graph.node(target).conjuncts[..], [only] if graph.scalar_of(only.expr).is_none())
 }
 
+/// Whether `start` is a prefix of `route`.
 fn leads_to(start: &Route<'_>, route: &Route<'_>) -> bool {
     start.len() <= route.len() && start.iter().zip(route).all(|(a, b)| a.expr == b.expr)
 }
@@ -312,11 +333,13 @@ fn comprehensions<'g>(
     })
 }
 
+/// Whether a comprehension of a literal is known to have a field with this label in its body.
 fn may_declare(graph: &Graph, literal: &StructInfo, label: Label) -> bool {
     comprehensions(graph, literal).any(|one| one.labels.iter().flatten().any(|own| *own == label))
 }
 
-/// Whether the top level of an expression has only literals, and definitions that it is unified with.
+/// Whether the top level of an expression has only literals, and definitions that it is unified
+/// with.
 fn is_constant(graph: &Graph, expr: ExprId) -> bool {
     let code = graph.code();
     let file = spans::of_expr(graph, expr).file;
@@ -326,6 +349,7 @@ fn is_constant(graph: &Graph, expr: ExprId) -> bool {
         if expr.is_datum() || ![file, NOWHERE.file].contains(&code.span(expr).file) {
             return false;
         }
+
         let is_plain = |element: &Element| !matches!(element, Element::Comprehension(_));
         match code.expr(expr) {
             Expr::Unify(all) => open.extend(code.operand_ids(all).map(|one| (one, is_unified))),
