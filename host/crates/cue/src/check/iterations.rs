@@ -2,14 +2,14 @@
 
 use std::ops::Range;
 
-use super::reads::{Seen, Summary};
+use super::reads::{ReadSummary, Seen};
 use crate::graph::{Conjunct, FrameId, Graph, ReferenceId, TaskCode, spans, versions};
 use crate::program::{ComprehensionId, ExprId};
 use crate::{Map, Node};
 
 /// One use of a comprehension in a struct.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct Rule {
+pub(crate) struct ComprehensionUse {
     pub node: Node,
     pub id: ComprehensionId,
     pub env: FrameId,
@@ -19,17 +19,17 @@ pub(crate) struct Rule {
 /// not passed them all, the next clause depends on an unknown.
 pub(crate) type Iteration = (FrameId, usize);
 
-/// The iterations of every [`Rule`] that has run.
+/// The iterations of every [`ComprehensionUse`] that has run.
 #[derive(Default)]
 pub(crate) struct Iterations {
     all: Vec<Iteration>,
     /// Rules are indexed only when one is looked up, which most evaluations never do.
-    recent: Vec<(Rule, Range<usize>)>,
-    index: Map<Rule, Vec<Range<usize>>>,
+    recent: Vec<(ComprehensionUse, Range<usize>)>,
+    index: Map<ComprehensionUse, Vec<Range<usize>>>,
 }
 
 impl Iterations {
-    pub fn record(&mut self, rule: Rule, iterations: impl Iterator<Item = Iteration>) {
+    pub fn record(&mut self, rule: ComprehensionUse, iterations: impl Iterator<Item = Iteration>) {
         let start = self.all.len();
         self.all.extend(iterations);
         self.recent.push((rule, start..self.all.len()));
@@ -42,17 +42,17 @@ impl Iterations {
         node: Node,
         id: ComprehensionId,
         frame: FrameId,
-    ) -> Option<Rule> {
+    ) -> Option<ComprehensionUse> {
         for (rule, range) in self.recent.drain(..) {
             self.index.entry(rule).or_default().push(range);
         }
         frames(graph, frame, FrameId::NONE)
-            .map(|env| Rule { node, id, env })
+            .map(|env| ComprehensionUse { node, id, env })
             .find(|rule| self.index.contains_key(rule))
     }
 
     /// The recorded iterations of a rule that [`Self::rule_of`] has returned.
-    pub fn of(&self, rule: Rule) -> Vec<Iteration> {
+    pub fn of(&self, rule: ComprehensionUse) -> Vec<Iteration> {
         let ranges = self.index.get(&rule).into_iter().flatten();
         ranges
             .flat_map(|range| &self.all[range.clone()])
@@ -109,7 +109,7 @@ pub(crate) fn is_set_by(
     let mut holders = graph.data_arcs(node);
     match seen {
         // Members that are added later come last.
-        Seen::Value(Summary::Members(count)) if count < holders.len() => {
+        Seen::Value(ReadSummary::Members(count)) if count < holders.len() => {
             drop(holders.drain(..count))
         }
         _ => holders.push(node),

@@ -3,14 +3,14 @@
 use std::ops::Range;
 
 use super::iterations::Iterations;
-use super::reads::{Origin, Read, Seen};
+use super::reads::{Read, ReadOrigin, Seen};
 use crate::graph::{FrameId, Graph, NO_NODE, TaskCode};
 use crate::intern::Label;
 use crate::{Map, Node};
 
 /// Every read that [`super`] has to repeat on the final values.
 #[derive(Default)]
-pub(crate) struct Log {
+pub(crate) struct ReadLog {
     pub iterations: Iterations,
     reads: Vec<Read>,
     /// The reads of the work on the call stack. Work that has to wait starts again, so its reads
@@ -20,10 +20,10 @@ pub(crate) struct Log {
     code: Option<TaskCode>,
     frame: FrameId,
     /// The operands that were created for the clauses of a comprehension.
-    operands: Map<Node, Origin>,
+    operands: Map<Node, ReadOrigin>,
     /// The uses of `let`s. They are indexed only when one is looked up.
-    recent_uses: Vec<(Node, Origin)>,
-    users: Map<Node, Vec<Origin>>,
+    recent_uses: Vec<(Node, ReadOrigin)>,
+    users: Map<Node, Vec<ReadOrigin>>,
     /// How many reads [`Self::take_news`] has seen, and their positions by [`Read::key`].
     checked: usize,
     positions: Map<(Node, Label), Vec<usize>>,
@@ -31,11 +31,11 @@ pub(crate) struct Log {
     due: Vec<usize>,
 }
 
-/// The state of the enclosing work, which [`Log::end`] restores: the number of pending reads, the
-/// code and the frame.
+/// The state of the enclosing work, which [`ReadLog::end`] restores: the number of pending reads,
+/// the code and the frame.
 pub(crate) struct OuterWork(usize, Option<TaskCode>, FrameId);
 
-impl Log {
+impl ReadLog {
     /// Starts recording the reads of nested work that runs `code`. Pass the result to
     /// [`Self::end`].
     pub fn begin(&mut self, code: Option<TaskCode>) -> OuterWork {
@@ -62,8 +62,8 @@ impl Log {
         self.frame = frame;
     }
 
-    fn origin(&self, reader: Node) -> Origin {
-        Origin {
+    fn origin(&self, reader: Node) -> ReadOrigin {
+        ReadOrigin {
             reader,
             code: self.code,
             frame: self.frame,
@@ -141,12 +141,12 @@ impl Log {
     }
 
     /// The clause that an operand was created for.
-    pub fn clause_of(&self, operand: Node) -> Option<Origin> {
+    pub fn clause_of(&self, operand: Node) -> Option<ReadOrigin> {
         self.operands.get(&operand).copied()
     }
 
     /// The work that has used a `let`.
-    pub fn users_of(&mut self, binding: Node) -> &[Origin] {
+    pub fn users_of(&mut self, binding: Node) -> &[ReadOrigin] {
         for (binding, user) in self.recent_uses.drain(..) {
             self.users.entry(binding).or_default().push(user);
         }

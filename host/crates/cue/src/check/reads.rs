@@ -12,7 +12,7 @@ use crate::program::{Declared, Expr, ExprId, NOWHERE, Presence, StructId};
 
 /// The top level of a value, with its default taken.
 #[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Summary {
+pub(crate) enum ReadSummary {
     Scalar(Scalar),
     /// The number of regular fields or elements.
     Members(usize),
@@ -20,7 +20,7 @@ pub(crate) enum Summary {
     Incomplete,
 }
 
-impl Summary {
+impl ReadSummary {
     pub fn of(graph: &Graph, node: Node) -> Self {
         let node = chosen(graph, node);
         let data = graph.node(node);
@@ -52,7 +52,7 @@ impl Summary {
 /// What was true of a node when it was read.
 #[derive(Clone, Copy)]
 pub(crate) enum Seen {
-    Value(Summary),
+    Value(ReadSummary),
     /// It had no such field.
     Absent(Label),
     /// It had no error at any depth.
@@ -66,7 +66,7 @@ pub(crate) enum Seen {
 
 /// The work that has made a read.
 #[derive(Clone, Copy, PartialEq)]
-pub(crate) struct Origin {
+pub(crate) struct ReadOrigin {
     pub reader: Node,
     pub code: Option<TaskCode>,
     /// For a comprehension: the frame of the clause.
@@ -78,7 +78,7 @@ pub(crate) struct Origin {
 pub(crate) struct Read {
     pub node: Node,
     pub seen: Seen,
-    pub origin: Origin,
+    pub origin: ReadOrigin,
 }
 
 impl Read {
@@ -111,8 +111,8 @@ impl Read {
             }
             Seen::Body(body) => contains(graph, node, body),
             Seen::Conjuncts(_) if node != graph.deref(self.node) => {
-                match Summary::of(graph, self.node) {
-                    Summary::Incomplete => has_copied(graph, self.node, node, 0),
+                match ReadSummary::of(graph, self.node) {
+                    ReadSummary::Incomplete => has_copied(graph, self.node, node, 0),
                     then => then.describes(graph, node),
                 }
             }
@@ -124,11 +124,11 @@ impl Read {
     /// The node that had a known value, or a known variant, and has become unknown. A struct that
     /// may only get more fields does not count, since any computed label can do that.
     pub fn now_unknown(&self, graph: &Graph) -> Option<Node> {
-        if !matches!(self.seen, Seen::Value(then) if then != Summary::Unknown) {
+        if !matches!(self.seen, Seen::Value(then) if then != ReadSummary::Unknown) {
             return None;
         }
         let node = match final_version(graph, self.node, self.origin.reader) {
-            Ok(node) if Summary::of(graph, node) != Summary::Unknown => return None,
+            Ok(node) if ReadSummary::of(graph, node) != ReadSummary::Unknown => return None,
             Ok(node) | Err(node) => node,
         };
         graph
@@ -143,7 +143,7 @@ impl Read {
         let name = path.as_deref().unwrap_or("a value");
         let label = match self.seen {
             Seen::Absent(_) => "this found it absent",
-            Seen::Value(Summary::Members(_)) => "this saw other members",
+            Seen::Value(ReadSummary::Members(_)) => "this saw other members",
             Seen::Valid => "this found no error in it",
             Seen::Value(_) | Seen::Conjuncts(_) => "this saw another value",
             Seen::Body(_) => "the result lacks what this declares",

@@ -2,7 +2,7 @@
 
 use super::evaluator::Evaluator;
 use crate::graph::{
-    Bound, Check, Conjunct, ErrorCode, Flags, Operand, Reason, Run, Stop, Validator,
+    Bound, Conjunct, ErrorCode, Flags, Operand, Reason, Run, Stop, Validator, ValidatorCheck,
 };
 use crate::limits::LimitExceeded;
 use crate::program::{Expr, ExprId, Operator};
@@ -169,7 +169,7 @@ impl Evaluator {
                 opens: None,
                 expr: conjunct.expr,
                 env: conjunct.env,
-                check: Check::Equality(operator, target),
+                check: ValidatorCheck::Equality(operator, target),
             });
         }
         Ok(())

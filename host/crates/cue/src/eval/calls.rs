@@ -8,8 +8,8 @@ use super::caller::FunctionHost;
 use super::evaluator::Evaluator;
 use crate::builtin::{Failure, Function};
 use crate::graph::{
-    BottomId, Check, Conjunct, Datum, ErrorCode, Flags, FrameId, Graph, Operand, Reason, Run,
-    Validator,
+    BottomId, Conjunct, Datum, ErrorCode, Flags, FrameId, Graph, Operand, Reason, Run, Validator,
+    ValidatorCheck,
 };
 use crate::program::{Core, Expr, ExprId, FunctionId, Operands};
 use crate::rules::errors;
@@ -408,7 +408,7 @@ fn function_of(graph: &Graph, node: Node) -> Option<FunctionId> {
             None,
             [
                 Validator {
-                    check: Check::Call(function, _),
+                    check: ValidatorCheck::Call(function, _),
                     expr,
                     ..
                 },

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::evaluator::Evaluator;
 use super::unknown_order::OrderReader;
-use crate::check::{Rule, Seen};
+use crate::check::{ComprehensionUse, Seen};
 use crate::graph::{
     BottomId, Conjunct, ErrorCode, Flags, FrameId, Graph, Id, InfoId, NodeState, OneOfMany,
     Operand, Reason, Run, Scalar, Stop, Task, Wait, spans,
@@ -274,7 +274,7 @@ impl Evaluator {
             self.tracer.marks_become_guards();
         }
 
-        let rule = Rule { node, id, env };
+        let rule = ComprehensionUse { node, id, env };
         match outcome {
             ClausesOutcome::Unknown(iterations) => {
                 self.log.iterations.record(rule, iterations.iter().copied());

@@ -4,7 +4,7 @@ use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
 use crate::check::Seen;
-use crate::graph::timeline::Subject;
+use crate::graph::timeline::TimelineSubject;
 use crate::graph::{
     BottomId, Clock, Conjunct, Datum, ErrorCode, Flags, Graph, Hosted, InfoId, NO_NODE,
     OccurrenceId, Operand, Phase, Reason, Run, Scalar, Target, Task, Term, TraceId,
@@ -40,7 +40,7 @@ impl Evaluator {
             }
 
             let context = |eval: &mut Self| {
-                let fork = eval.graph.timeline.step_of(node, Subject::Fork);
+                let fork = eval.graph.timeline.step_of(node, TimelineSubject::Fork);
                 eval.conjunct_context(node, node, conjunct, fork)
             };
             self.in_context(context, |eval| eval.unify(node, conjunct))?;
@@ -295,7 +295,7 @@ impl Evaluator {
                 let reference = eval
                     .graph
                     .timeline
-                    .step_of(subscriber, Subject::Subscription(info));
+                    .step_of(subscriber, TimelineSubject::Subscription(info));
                 eval.conjunct_context(eval.graph.deref(subscriber), node, conjunct, reference)
             };
             self.in_context(context, |eval| eval.unify_late(subscriber, mapped))?;
@@ -453,7 +453,7 @@ fn is_duplicate(graph: &Graph, node: Node, conjunct: Conjunct, now: Clock) -> bo
         *other != conjunct
             && graph
                 .timeline
-                .races(node, Subject::Task(Task::Conjunct(*other)), now)
+                .races(node, TimelineSubject::Task(Task::Conjunct(*other)), now)
     };
     seen.iter().any(|other| same(other) && !is_rival(other))
 }

@@ -7,7 +7,7 @@ use smallvec::SmallVec;
 
 use super::evaluator::Evaluator;
 use crate::check::Seen;
-use crate::graph::timeline::Subject;
+use crate::graph::timeline::TimelineSubject;
 use crate::graph::{
     BottomId, ChosenBranch, Conjunct, DefaultMark, DefaultMode, Disjunct, ErrorCode, Flags, Graph,
     Hosted, Leaf, NodeState, Reason, Run, Scalar, state,
@@ -74,7 +74,7 @@ impl Evaluator {
             state::push_lean(&mut state.disjunctions, conjunct);
             self.graph
                 .timeline
-                .note(node, Subject::Disjunction(conjunct));
+                .note(node, TimelineSubject::Disjunction(conjunct));
         } else if !state.repeated_disjunctions.contains(&conjunct) {
             state.repeated_disjunctions.push(conjunct);
             let count = state.repeated_disjunctions.len();

@@ -10,16 +10,16 @@ use super::recheck::Recheck;
 use super::stalls::Retried;
 use super::unknown_choices::UnknownParts;
 use super::unknown_order::UnknownOrders;
-use crate::check::{Log, Seen};
+use crate::check::{ReadLog, Seen};
 use crate::graph::{
     BottomId, ErrorCode, FrameId, Graph, MAP_ENTRY, NO_NODE, Reason, Run, Stop, Task, TraceId,
 };
-use crate::hosting::{Changes, Questions, Tracer, WatchedReads};
+use crate::hosting::{HostChanges, Questions, Tracer, WatchedReads};
 use crate::intern::Label;
 use crate::limits::{Budget, Limits};
 use crate::order::FieldOrder;
 use crate::program::{ExprId, LetId, PackageId, Program};
-use crate::report::Report;
+use crate::report::ErrorReporter;
 use crate::rules::effects::Effects;
 use crate::rules::errors;
 use crate::schedule::Schedule;
@@ -37,12 +37,12 @@ pub(crate) struct Evaluator {
     pub tracer: Tracer,
     pub missing: MissingInputs,
     pub watched: WatchedReads,
-    pub changes: Changes,
+    pub changes: HostChanges,
     pub effects: Effects,
-    pub log: Log,
+    pub log: ReadLog,
     pub recheck: Recheck,
     pub(super) reading: CurrentReader,
-    pub(super) memo: Memo,
+    pub(super) memo: EvaluationCache,
     pub(super) calls: RunningCalls,
     pub(super) unknown_orders: UnknownOrders,
     suggestions: Suggestions,
@@ -59,7 +59,7 @@ pub(super) struct CurrentReader {
 
 /// Cached results for retried tasks and for forks.
 #[derive(Default)]
-pub(super) struct Memo {
+pub(super) struct EvaluationCache {
     pub lets: Map<(LetId, FrameId), Node>,
     /// The nodes of operands, by expression, frame and fork.
     pub inline: Map<(ExprId, FrameId, Node), Node>,
@@ -132,15 +132,15 @@ impl Evaluator {
             tracer: Tracer::new(&program),
             missing: MissingInputs::default(),
             watched: WatchedReads::default(),
-            changes: Changes::default(),
+            changes: HostChanges::default(),
             effects: Effects::default(),
-            log: Log::default(),
+            log: ReadLog::default(),
             recheck: Recheck::default(),
             reading: CurrentReader {
                 node: NO_NODE,
                 is_test: false,
             },
-            memo: Memo::default(),
+            memo: EvaluationCache::default(),
             calls: RunningCalls::default(),
             unknown_orders: UnknownOrders::default(),
             suggestions: Suggestions::default(),
@@ -194,8 +194,8 @@ impl Evaluator {
         }
     }
 
-    pub(crate) fn report(&self) -> Report<'_> {
-        Report {
+    pub(crate) fn report(&self) -> ErrorReporter<'_> {
+        ErrorReporter {
             graph: &self.graph,
             tracer: &self.tracer,
             suggestions: &self.suggestions,

@@ -2,7 +2,7 @@
 
 use super::evaluator::Evaluator;
 use crate::Node;
-use crate::graph::timeline::Subject;
+use crate::graph::timeline::TimelineSubject;
 use crate::graph::{Conjunct, Flags, FrameId, InfoId, Phase, Run, StructInfo};
 use crate::intern::Label;
 use crate::program::{FieldDeclaration, Presence, Slot, StructId};
@@ -218,7 +218,9 @@ impl Evaluator {
         for at in from..from + count {
             if let Some(field) = self.program.code.constraint(literal, at).cloned() {
                 self.in_context(
-                    |eval| eval.constraint_context(node, Subject::Literal(frame, info), arc),
+                    |eval| {
+                        eval.constraint_context(node, TimelineSubject::Literal(frame, info), arc)
+                    },
                     |eval| eval.add_field(arc, &field, frame, info, node),
                 )?;
             }

@@ -5,7 +5,7 @@ use smallvec::SmallVec;
 use std::sync::Arc;
 
 use super::evaluator::Evaluator;
-use crate::graph::timeline::Subject;
+use crate::graph::timeline::TimelineSubject;
 use crate::graph::{Conjunct, Datum, ErrorCode, FrameId, Reason, Run, Task, state};
 use crate::intern::Label;
 use crate::program::{Element, Expr, ExprId, ListId, Presence};
@@ -123,7 +123,7 @@ impl Evaluator {
                 if let Some(conjunct) = rest {
                     self.graph
                         .timeline
-                        .note(node, Subject::Constraint(conjunct));
+                        .note(node, TimelineSubject::Constraint(conjunct));
                     for arc in self.graph.node(node).arcs.clone() {
                         let label = self.graph.node(arc).label;
                         if label.is_index() && label.id() >= count {
@@ -141,7 +141,7 @@ impl Evaluator {
         let info = cycles::optional_info(&mut self.graph, rest.info);
         let info = self.child_info(info, arc, node, false);
         self.in_context(
-            |eval| eval.constraint_context(node, Subject::Constraint(rest), arc),
+            |eval| eval.constraint_context(node, TimelineSubject::Constraint(rest), arc),
             |eval| eval.add_conjunct(arc, Conjunct { info, ..rest }),
         )
     }

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use super::arguments::ElementUse;
 use super::evaluator::Evaluator;
 use crate::graph::{
-    BottomId, Check, Conjunct, Datum, ErrorCode, Flags, Graph, Operand, Reason, Run, Scalar,
-    TraceId, Validator,
+    BottomId, Conjunct, Datum, ErrorCode, Flags, Graph, Operand, Reason, Run, Scalar, TraceId,
+    Validator, ValidatorCheck,
 };
 use crate::program::{Core, ExprId, Operands, Presence};
 use crate::rules::{cycles, errors, structs, undecided};
@@ -94,7 +94,7 @@ impl Evaluator {
             opens,
             expr: conjunct.expr,
             env: conjunct.env,
-            check: Check::Match(core, nodes.into()),
+            check: ValidatorCheck::Match(core, nodes.into()),
         };
         if has_value_argument {
             let value =
@@ -151,7 +151,7 @@ impl Evaluator {
             .count()
             > REENTRIES
         {
-            return Ok(matches!(validator.check, Check::Match(..))
+            return Ok(matches!(validator.check, ValidatorCheck::Match(..))
                 .then_some((ErrorCode::Structural, Reason::Structural)));
         }
 
@@ -171,19 +171,19 @@ impl Evaluator {
     /// Runs a `matchN`, `matchIf` or equality on a value.
     fn check_match(&mut self, validator: &Validator, value: Node) -> Run<MatchVerdict> {
         match &validator.check {
-            Check::Match(core, arguments) => match (core, &**arguments) {
+            ValidatorCheck::Match(core, arguments) => match (core, &**arguments) {
                 (Core::MatchN, [count, list]) => self.check_match_n(*count, *list, value),
                 (Core::MatchIf, [condition, then, otherwise]) => {
                     self.check_match_if(*condition, *then, *otherwise, value)
                 }
                 _ => Ok(MatchVerdict::Satisfied),
             },
-            Check::Equality(operator, target) => Ok(self
+            ValidatorCheck::Equality(operator, target) => Ok(self
                 .check_equality(value, *target, *operator)?
                 .map_or(MatchVerdict::Satisfied, |(code, text)| {
                     MatchVerdict::Violated((code, Reason::Text(text)))
                 })),
-            Check::Call(..) => Ok(MatchVerdict::Satisfied),
+            ValidatorCheck::Call(..) => Ok(MatchVerdict::Satisfied),
         }
     }
 

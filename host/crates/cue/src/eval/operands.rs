@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::sync::Arc;
 
 use super::evaluator::Evaluator;
-use crate::check::{Seen, Summary};
+use crate::check::{ReadSummary, Seen};
 use crate::graph::{
     BottomId, Datum, Disjunct, ErrorCode, Flags, FrameId, Operand, Reason, Run, Scalar, Stop,
     Target,
@@ -111,7 +111,7 @@ impl Evaluator {
     /// scalar needs no record, unless it belongs to one of several variants.
     pub(super) fn record_value(&mut self, node: Node) {
         if self.graph.node(node).scalar.is_none() || self.graph.has(node, Flags::FORKED) {
-            self.record(node, Seen::Value(Summary::of(&self.graph, node)));
+            self.record(node, Seen::Value(ReadSummary::of(&self.graph, node)));
         }
     }
 

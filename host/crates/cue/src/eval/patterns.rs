@@ -5,9 +5,9 @@ use std::sync::Arc;
 use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
-use crate::graph::timeline::Subject;
+use crate::graph::timeline::TimelineSubject;
 use crate::graph::{
-    BottomId, Conjunct, Disjunct, ErrorCode, Flags, FrameId, InfoId, Matcher, OccurrenceId,
+    BottomId, Conjunct, Disjunct, ErrorCode, Flags, FrameId, InfoId, LabelMatcher, OccurrenceId,
     Pattern, Reason, Run, Scalar, StructInfo, Task, spans, state,
 };
 use crate::intern::Label;
@@ -28,14 +28,14 @@ impl Evaluator {
     ) -> Run<()> {
         let matcher = match self.program.code.expr(pattern) {
             Expr::Kind(kinds) if !kinds.intersects(Kinds::STRING | Kinds::INT) => return Ok(()),
-            Expr::Kind(kinds) => Some(Matcher::Kinds(kinds)),
-            Expr::Text(text) => Some(Matcher::Text(text)),
+            Expr::Kind(kinds) => Some(LabelMatcher::Kinds(kinds)),
+            Expr::Text(text) => Some(LabelMatcher::Text(text)),
             Expr::Bound {
                 operator: operator @ (Operator::Match | Operator::NotMatch),
                 operand,
             } => match self.program.code.expr(operand) {
                 Expr::Text(text) => bounds::regex(&mut self.graph, &mut self.budget, text)
-                    .map(|regex| Matcher::Regex(regex, operator == Operator::Match)),
+                    .map(|regex| LabelMatcher::Regex(regex, operator == Operator::Match)),
                 _ => None,
             },
             _ => None,
@@ -104,7 +104,7 @@ impl Evaluator {
         self.add_pattern(
             node,
             Pattern {
-                matcher: Matcher::Node(target),
+                matcher: LabelMatcher::Node(target),
                 slot,
                 env,
                 info,
@@ -161,25 +161,25 @@ impl Evaluator {
     }
 
     /// Whether a pattern covers a regular label or an index.
-    pub(crate) fn matches(&mut self, matcher: &Matcher, label: Label) -> bool {
+    pub(crate) fn matches(&mut self, matcher: &LabelMatcher, label: Label) -> bool {
         if label.is_index() {
             return match matcher {
-                Matcher::Kinds(kinds) => kinds.intersects(Kinds::INT),
-                Matcher::Node(node) => self.admits(*node, Scalar::Int(i64::from(label.id()))),
-                Matcher::Text(_) | Matcher::Regex(..) => false,
+                LabelMatcher::Kinds(kinds) => kinds.intersects(Kinds::INT),
+                LabelMatcher::Node(node) => self.admits(*node, Scalar::Int(i64::from(label.id()))),
+                LabelMatcher::Text(_) | LabelMatcher::Regex(..) => false,
             };
         }
 
         let text = label.text();
         match matcher {
-            Matcher::Kinds(kinds) => kinds.intersects(Kinds::STRING),
-            Matcher::Text(other) => *other == text,
-            Matcher::Regex(pattern, positive) => {
+            LabelMatcher::Kinds(kinds) => kinds.intersects(Kinds::STRING),
+            LabelMatcher::Text(other) => *other == text,
+            LabelMatcher::Regex(pattern, positive) => {
                 let text = Arc::clone(self.graph.scalars.texts.get(text));
                 self.budget.charge(pattern.effort(text.len()));
                 pattern.regex.is_match(&text) == *positive
             }
-            Matcher::Node(node) => self.admits(*node, Scalar::Text(text)),
+            LabelMatcher::Node(node) => self.admits(*node, Scalar::Text(text)),
         }
     }
 
@@ -378,8 +378,8 @@ impl Evaluator {
 }
 
 /// The identity of a pattern in the timeline.
-fn subject(pattern: &Pattern) -> Subject {
-    Subject::Constraint(Conjunct {
+fn subject(pattern: &Pattern) -> TimelineSubject {
+    TimelineSubject::Constraint(Conjunct {
         expr: pattern.slot.value,
         env: pattern.env,
         info: pattern.info,

@@ -11,7 +11,7 @@ use crate::program::{ExprId, LoweredClause};
 use crate::rules::{Branch, errors, forks};
 
 /// The result of a probe, and what was read to get it.
-pub(crate) struct Probe<T> {
+pub(crate) struct ProbeResult<T> {
     pub result: Option<T>,
     pub read: Trace,
 }
@@ -19,7 +19,7 @@ pub(crate) struct Probe<T> {
 impl Evaluator {
     /// Runs `evaluate` and collects what it reads. If it would have to wait, the probe has no
     /// result.
-    fn probe<T>(&mut self, evaluate: impl FnOnce(&mut Self) -> Run<T>) -> Run<Probe<T>> {
+    fn probe<T>(&mut self, evaluate: impl FnOnce(&mut Self) -> Run<T>) -> Run<ProbeResult<T>> {
         let outer = self.tracer.begin_reads();
         let outcome = evaluate(self);
         let read = self.tracer.end_reads(outer);
@@ -30,18 +30,26 @@ impl Evaluator {
             Err(Stop::Limit) => return Err(Stop::Limit),
         };
         let read = self.tracer.traces.get(read);
-        Ok(Probe { result, read })
+        Ok(ProbeResult { result, read })
     }
 
-    pub(crate) fn probe_expression(&mut self, expr: ExprId, env: FrameId) -> Run<Probe<Operand>> {
+    pub(crate) fn probe_expression(
+        &mut self,
+        expr: ExprId,
+        env: FrameId,
+    ) -> Run<ProbeResult<Operand>> {
         self.probe(|eval| eval.eval(expr, env, ROOT))
     }
 
-    pub(crate) fn probe_reference(&mut self, expr: ExprId, env: FrameId) -> Run<Probe<Target>> {
+    pub(crate) fn probe_reference(
+        &mut self,
+        expr: ExprId,
+        env: FrameId,
+    ) -> Run<ProbeResult<Target>> {
         self.probe(|eval| eval.testing(|eval| eval.resolve(expr, env, ROOT)))
     }
 
-    pub(crate) fn probe_node(&mut self, node: Node) -> Run<Probe<Operand>> {
+    pub(crate) fn probe_node(&mut self, node: Node) -> Run<ProbeResult<Operand>> {
         self.probe(|eval| eval.value_of(node))
     }
 

@@ -7,7 +7,7 @@ use pravo_diag::Diagnostic;
 
 use super::evaluator::Evaluator;
 use super::replay::{Replay, ReplayOutcome};
-use crate::check::{Origin, Read, Rule, Seen, Summary, chosen, is_set_by};
+use crate::check::{ComprehensionUse, Read, ReadOrigin, ReadSummary, Seen, chosen, is_set_by};
 use crate::graph::{Flags, FrameId, Run, Stop, TaskCode, Wait, spans};
 use crate::program::{ComprehensionId, Expr};
 use crate::rules::variants::contains;
@@ -19,9 +19,9 @@ pub(crate) struct Recheck {
     pub refuses_unknowns: bool,
     /// The copies of frames in which replays run.
     pub(super) frames: Map<FrameId, FrameId>,
-    replays: Map<Rule, ReplayOutcome>,
+    replays: Map<ComprehensionUse, ReplayOutcome>,
     /// The replays that had to wait during the running check.
-    blocked: Map<Rule, Wait>,
+    blocked: Map<ComprehensionUse, Wait>,
     /// The positions of the reads that wait for such a replay.
     waiting: Map<Wait, Vec<usize>>,
 }
@@ -146,7 +146,7 @@ impl Evaluator {
     fn judge_user(
         &mut self,
         outdated: OutdatedRead,
-        user: Origin,
+        user: ReadOrigin,
         lets: &mut Map<Node, ReadVerdict>,
     ) -> Run<ReadVerdict> {
         let is_direct = lets.is_empty();
@@ -206,7 +206,7 @@ impl Evaluator {
     fn judge_clause(
         &mut self,
         outdated: OutdatedRead,
-        clause: Origin,
+        clause: ReadOrigin,
         is_direct: bool,
     ) -> Run<ReadVerdict> {
         let (Some(TaskCode::Comprehension(id)), node) = (clause.code, clause.reader) else {
@@ -228,7 +228,7 @@ impl Evaluator {
         let frame = if is_direct { clause.frame } else { rule.env };
         let is_harmless = match self.recheck.replays.get(&rule) {
             Some(ReplayOutcome::Complete(changes)) => {
-                let has_grown = matches!(outdated.read.seen, Seen::Value(Summary::Members(_)))
+                let has_grown = matches!(outdated.read.seen, Seen::Value(ReadSummary::Members(_)))
                     && changes.sources.contains(&(frame, outdated.changed));
                 if changes.gone.contains(&frame) && !has_grown {
                     self.is_changed_by(outdated, id, Some(frame))
@@ -248,7 +248,7 @@ impl Evaluator {
 
     /// Replays a comprehension, unless its outcome is stored or it has already had to wait during
     /// this check.
-    fn replay_once(&mut self, rule: Rule) -> Run<()> {
+    fn replay_once(&mut self, rule: ComprehensionUse) -> Run<()> {
         if let Some(wait) = self.recheck.blocked.get(&rule) {
             return Err(Stop::Wait(*wait));
         }
@@ -295,7 +295,7 @@ impl Evaluator {
 
         if matches!(verdict, ReadVerdict::OtherIterations(id) if self.is_changed_by(outdated, id, None))
         {
-            let help = if matches!(read.seen, Seen::Value(Summary::Members(_))) {
+            let help = if matches!(read.seen, Seen::Value(ReadSummary::Members(_))) {
                 "loop over one struct, and add the new members to another"
             } else {
                 "read one field and set another; to follow a chain, let each member set its own field, and test the link first:\n\

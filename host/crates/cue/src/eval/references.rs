@@ -4,7 +4,7 @@ use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
 use crate::check::Seen;
-use crate::graph::timeline::Subject;
+use crate::graph::timeline::TimelineSubject;
 use crate::graph::{
     BottomId, Closing, Conjunct, ConjunctInfo, Flags, Hosted, InfoId, NO_NODE, Operand, Phase, Run,
     StepId, Stop, Wait,
@@ -100,7 +100,7 @@ impl Evaluator {
             StepId::NONE
         };
         if subscribes {
-            timeline.assign(node, Subject::Subscription(base), reference);
+            timeline.assign(node, TimelineSubject::Subscription(base), reference);
             self.graph.state_mut(target).subscribers.push((node, base));
             self.graph.state_mut(node).sources.push(target);
         } else if self.graph.node(target).conjuncts.len() > 1

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use super::evaluator::Evaluator;
-use crate::check::{Iteration, Rule, Summary, chosen, frames};
+use crate::check::{ComprehensionUse, Iteration, ReadSummary, chosen, frames};
 use crate::graph::{BottomId, FrameId, Graph, Id, OneOfMany, Operand, Run, Scalar, Stop, Target};
 use crate::hosting::attributes;
 use crate::intern::Label;
@@ -56,7 +56,7 @@ pub(super) struct Replay<'e> {
 impl<'e> Replay<'e> {
     /// Replays a comprehension. A result that seems complete counts only if no part of the replay
     /// had to wait.
-    pub fn run(eval: &'e mut Evaluator, rule: Rule) -> Run<ReplayOutcome> {
+    pub fn run(eval: &'e mut Evaluator, rule: ComprehensionUse) -> Run<ReplayOutcome> {
         let mut replay = Self {
             eval,
             waits: OneOfMany::default(),
@@ -71,7 +71,7 @@ impl<'e> Replay<'e> {
 
     /// Compares the iterations that a comprehension has on the final values with those that it has
     /// run.
-    fn compare(&mut self, rule: Rule) -> Run<ReplayOutcome> {
+    fn compare(&mut self, rule: ComprehensionUse) -> Run<ReplayOutcome> {
         let program = Arc::clone(&self.eval.program);
         let Some(code) = program.code.comprehension(rule.id) else {
             return Ok(ReplayOutcome::Incomplete);
@@ -249,8 +249,8 @@ impl<'e> Replay<'e> {
             let old = self.settled(old)?;
             let new = self.settled(new)?;
             let graph = &self.eval.graph;
-            match (Summary::of(graph, old), Summary::of(graph, new)) {
-                (Summary::Scalar(a), Summary::Scalar(b)) if graph.scalars.same(a, b) => {}
+            match (ReadSummary::of(graph, old), ReadSummary::of(graph, new)) {
+                (ReadSummary::Scalar(a), ReadSummary::Scalar(b)) if graph.scalars.same(a, b) => {}
                 (a, b) if a != b => return Ok(false),
                 _ if graph.node(old).bottom != BottomId::NONE => continue,
                 _ => {}
@@ -352,8 +352,8 @@ impl<'e> Replay<'e> {
         } else if declarations.is_empty() {
             let node = self.settled(node)?;
             return Ok(matches!(
-                Summary::of(&self.eval.graph, node),
-                Summary::Members(_) | Summary::Unknown
+                ReadSummary::of(&self.eval.graph, node),
+                ReadSummary::Members(_) | ReadSummary::Unknown
             ));
         }
 
@@ -439,20 +439,22 @@ impl<'e> Replay<'e> {
             let graph = &self.eval.graph;
             let is_concrete = graph.node(graph.deref(node)).scalar.is_some();
 
-            let holds = match (Summary::of(graph, own), Summary::of(graph, other)) {
-                (Summary::Scalar(a), Summary::Scalar(b)) if graph.scalars.same(a, b) => true,
-                (Summary::Unknown, Summary::Unknown) => true,
-                (Summary::Unknown, _) | (_, Summary::Unknown) => {
+            let holds = match (ReadSummary::of(graph, own), ReadSummary::of(graph, other)) {
+                (ReadSummary::Scalar(a), ReadSummary::Scalar(b)) if graph.scalars.same(a, b) => {
+                    true
+                }
+                (ReadSummary::Unknown, ReadSummary::Unknown) => true,
+                (ReadSummary::Unknown, _) | (_, ReadSummary::Unknown) => {
                     is_concrete || !self.eval.recheck.refuses_unknowns
                 }
                 _ if graph.node(other).bottom != BottomId::NONE => {
                     self.tolerates(node, Operand::Bottom(graph.node(other).bottom))
                 }
-                (Summary::Scalar(scalar), wanted) => {
-                    (is_concrete || wanted == Summary::Incomplete)
+                (ReadSummary::Scalar(scalar), wanted) => {
+                    (is_concrete || wanted == ReadSummary::Incomplete)
                         && self.eval.admits(value, scalar)
                 }
-                (Summary::Members(found), Summary::Members(wanted)) => {
+                (ReadSummary::Members(found), ReadSummary::Members(wanted)) => {
                     for arc in graph.data_arcs(other) {
                         match graph.field(own, graph.node(arc).label) {
                             None => return Ok(false),
@@ -465,7 +467,7 @@ impl<'e> Replay<'e> {
                             || graph.kinds(own) != Kinds::LIST
                             || graph.is_open_list(other))
                 }
-                (_, Summary::Incomplete) => {
+                (_, ReadSummary::Incomplete) => {
                     graph.kinds(other).contains(graph.kinds(own)) && !graph.is_constrained(other)
                         || has_same_code(graph, value, node)
                 }

@@ -8,9 +8,9 @@ use crate::graph::{BottomId, Conjunct, ErrorCode, Flags, FrameId, Reason, Task, 
 use crate::hosting::attributes;
 use crate::intern::Label;
 use crate::program::{ComprehensionId, Declared, NOWHERE};
-use crate::rules::effects::{Cause, EffectId};
+use crate::rules::effects::{EffectId, SkippedCode};
 use crate::rules::errors;
-use crate::schedule::potential::{Key, Member, Potential, Scope};
+use crate::schedule::potential::{Member, MemberKey, PotentialScope, PotentialValue};
 use crate::{Kinds, Node};
 
 impl Evaluator {
@@ -25,14 +25,14 @@ impl Evaluator {
                 .tracer
                 .traces
                 .union(self.tracer.reads(), self.graph.node(node).trace);
-            let cause = Cause {
+            let cause = SkippedCode {
                 node,
                 at,
                 trace,
                 error: BottomId::NONE,
                 is_structural: false,
             };
-            self.record_skipped(cause, vec![Potential::of(conjunct)]);
+            self.record_skipped(cause, vec![PotentialValue::of(conjunct)]);
         }
     }
 
@@ -53,15 +53,15 @@ impl Evaluator {
         };
 
         let bodies = iterations.iter().map(|(frame, passed)| {
-            Potential::body(
+            PotentialValue::body(
                 comprehension.value,
                 &comprehension.clauses[*passed..],
-                Scope::Frame(*frame),
+                PotentialScope::Frame(*frame),
             )
         });
         let fallback = comprehension
             .fallback
-            .map(|value| Potential::Expr(value, Scope::Frame(env)));
+            .map(|value| PotentialValue::Expr(value, PotentialScope::Frame(env)));
         let cause = self.structural_cause(node, comprehension.span, BottomId::NONE);
         self.record_skipped(cause, bodies.chain(fallback).collect());
     }
@@ -73,10 +73,11 @@ impl Evaluator {
         }
 
         let code = self.graph.code();
-        let declaration = |declared| Potential::Declaration(declared, Scope::Frame(task.env()));
+        let declaration =
+            |declared| PotentialValue::Declaration(declared, PotentialScope::Frame(task.env()));
         let (at, value) = match task {
             Task::Conjunct(conjunct) | Task::List(conjunct) => {
-                (code.span(conjunct.expr), Potential::of(conjunct))
+                (code.span(conjunct.expr), PotentialValue::of(conjunct))
             }
             Task::Comprehension { id, .. } => (
                 code.comprehension(id)
@@ -102,7 +103,7 @@ impl Evaluator {
             _ => at,
         };
         let is_structural = !matches!(task, Task::Conjunct(_));
-        let cause = Cause {
+        let cause = SkippedCode {
             is_structural,
             ..self.structural_cause(node, at, error)
         };
@@ -122,17 +123,17 @@ impl Evaluator {
     /// Notes that a conjunct is left out because of the failure in a trace.
     pub(super) fn skip_for(&mut self, node: Node, conjunct: Conjunct, trace: TraceId) {
         let at = spans::of_expr(&self.graph, conjunct.expr);
-        let cause = Cause {
+        let cause = SkippedCode {
             trace,
             ..self.structural_cause(node, at, BottomId::NONE)
         };
-        self.record_skipped(cause, vec![Potential::of(conjunct)]);
+        self.record_skipped(cause, vec![PotentialValue::of(conjunct)]);
     }
 
     /// The cause for skipped code at `at` that shapes a struct or list. It has the reads of the
     /// running task.
-    pub(crate) fn structural_cause(&self, node: Node, at: Span, error: BottomId) -> Cause {
-        Cause {
+    pub(crate) fn structural_cause(&self, node: Node, at: Span, error: BottomId) -> SkippedCode {
+        SkippedCode {
             node,
             at,
             trace: self.tracer.reads(),
@@ -143,7 +144,7 @@ impl Evaluator {
 
     /// Records the `values` that skipped code might have added. If the code is incomplete, its
     /// trace names that failure.
-    fn record_skipped(&mut self, mut cause: Cause, values: Vec<Potential>) {
+    fn record_skipped(&mut self, mut cause: SkippedCode, values: Vec<PotentialValue>) {
         let traces = &mut self.tracer.traces;
         cause.trace = if cause.error == BottomId::NONE {
             traces.with_guard_marks(cause.trace)
@@ -176,7 +177,12 @@ impl Evaluator {
         }
         if data.bottom != BottomId::NONE {
             if !self.graph.is_final(data.bottom) && errors::is_disjunction(&self.graph, node) {
-                let values = data.conjuncts.iter().copied().map(Potential::of).collect();
+                let values = data
+                    .conjuncts
+                    .iter()
+                    .copied()
+                    .map(PotentialValue::of)
+                    .collect();
                 let at = spans::of_node(&self.graph, node).unwrap_or(NOWHERE);
                 self.record_skipped(self.structural_cause(node, at, data.bottom), values);
             }
@@ -206,7 +212,7 @@ impl Evaluator {
             .map(|member| member.value)
             .collect();
         if let Some(first) = added.first() {
-            let Cause { at, trace, .. } = self.effects.cause_of(*first);
+            let SkippedCode { at, trace, .. } = self.effects.cause_of(*first);
             if self.graph.node(node).kinds == Kinds::LIST {
                 self.graph.set(node, Flags::UNKNOWN);
             }
@@ -296,7 +302,7 @@ impl Evaluator {
             && expansion.kinds == Kinds::STRUCT
             && expansion.members.iter().all(|member| {
                 member.is_constraint
-                    || matches!(member.key, Key::Label(label) if self.allows(branch, label))
+                    || matches!(member.key, MemberKey::Label(label) if self.allows(branch, label))
             })
     }
 
@@ -312,7 +318,7 @@ impl Evaluator {
                 .filter(|member| !member.is_constraint)
             {
                 // Skipped code may be part of the definition that closes a struct, but data is not.
-                let is_data = member.key == Key::ANY_FIELD && !expansion.is_opaque;
+                let is_data = member.key == MemberKey::ANY_FIELD && !expansion.is_opaque;
                 if self.lacks_member(node, member.key) && (!is_data || self.allows_more(node)) {
                     found.push(*member);
                 }
@@ -322,20 +328,22 @@ impl Evaluator {
     }
 
     /// Whether a node has room for a member with this key that it does not have yet.
-    fn lacks_member(&self, node: Node, key: Key) -> bool {
+    fn lacks_member(&self, node: Node, key: MemberKey) -> bool {
         let graph = &self.graph;
         let kinds = self.graph.node(node).kinds;
         match key {
-            Key::Label(label) if label.is_index() => self.lacks_member(node, Key::Index),
-            Key::Index => {
+            MemberKey::Label(label) if label.is_index() => {
+                self.lacks_member(node, MemberKey::Index)
+            }
+            MemberKey::Index => {
                 let list = graph.state(node).and_then(|state| state.list.as_ref());
                 kinds.intersects(Kinds::LIST) && list.is_none_or(|list| list.length.is_none())
             }
             _ if !kinds.intersects(Kinds::STRUCT) => false,
-            Key::Label(label) => graph
+            MemberKey::Label(label) => graph
                 .field(node, label)
                 .is_none_or(|field| attributes::is_only_declared(graph, field)),
-            Key::Computed(_) => true,
+            MemberKey::Computed(_) => true,
         }
     }
 
@@ -344,7 +352,7 @@ impl Evaluator {
         let literals = self.graph.node(node).structs.iter();
         let mut declarations = literals.flat_map(|one| self.graph.code().declarations(one.literal));
         let declares_more = declarations.any(|declared| match declared {
-            Declared::Field(field) => self.lacks_member(node, Key::Label(field.label)),
+            Declared::Field(field) => self.lacks_member(node, MemberKey::Label(field.label)),
             _ => true,
         });
         let unlikely = self.graph.scalars.texts.regular("\u{0}no such field");

@@ -7,7 +7,7 @@ use crate::graph::{
 };
 use crate::program::ComprehensionId;
 use crate::rules::{conditionals, turns};
-use crate::schedule::{Cycle, Extent, Risk, WaitGraph};
+use crate::schedule::{Cycle, Risk, WaitGraph, WaitGraphExtent};
 use crate::{Node, QuestionId, Set};
 
 /// The nodes that were given another try, each with what it was waiting for.
@@ -18,7 +18,7 @@ pub(super) type Retried = Set<(Node, Option<Wait>)>;
 const EXACT_ROUNDS: usize = 4;
 
 impl Evaluator {
-    pub(crate) fn wait_graph(&self, extent: Extent) -> WaitGraph<'_> {
+    pub(crate) fn wait_graph(&self, extent: WaitGraphExtent) -> WaitGraph<'_> {
         WaitGraph::new(&self.graph, &self.schedule, &self.questions, extent)
     }
 
@@ -36,8 +36,8 @@ impl Evaluator {
         if !self.questions.any_open() {
             return Vec::new();
         }
-        search(Extent::Sample)
-            .or_else(|| search(Extent::Tasks))
+        search(WaitGraphExtent::Sample)
+            .or_else(|| search(WaitGraphExtent::Tasks))
             .unwrap_or_default()
     }
 
@@ -121,9 +121,9 @@ impl Evaluator {
         let mut waits = self
             .questions
             .any_open()
-            .then(|| build(Extent::Tasks))
+            .then(|| build(WaitGraphExtent::Tasks))
             .filter(|waits| waits.open_questions().next().is_some())
-            .unwrap_or_else(|| build(Extent::Parts));
+            .unwrap_or_else(|| build(WaitGraphExtent::Parts));
 
         waits.runnable.retain(|attempt| retried.insert(*attempt));
         if waits.runnable.is_empty() {
@@ -205,7 +205,7 @@ impl Evaluator {
         }
 
         let waits = self
-            .wait_graph(Extent::Parts)
+            .wait_graph(WaitGraphExtent::Parts)
             .of_stalled(node, tasks.iter().copied());
         let is_late = waits
             .open_questions()

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::evaluator::Evaluator;
-use crate::graph::timeline::Subject;
+use crate::graph::timeline::TimelineSubject;
 use crate::graph::{
     Conjunct, ConjunctInfo, Flags, FrameId, Graph, InfoId, Run, StructInfo, Task, state,
 };
@@ -119,10 +119,11 @@ impl Evaluator {
                         .occurrences
                         .is_literal_of(own.occurrence, occurrence))
                     && (own.within == within || !embeds)
-                    && !self
-                        .graph
-                        .timeline
-                        .races(node, Subject::Literal(*frame, *info), now)
+                    && !self.graph.timeline.races(
+                        node,
+                        TimelineSubject::Literal(*frame, *info),
+                        now,
+                    )
             });
 
         let Some(StructInfo { frame, .. }) = structs.iter().find(again).copied() else {

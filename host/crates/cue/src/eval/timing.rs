@@ -4,7 +4,9 @@
 use std::cmp::Reverse;
 
 use super::evaluator::Evaluator;
-use crate::graph::timeline::{Context, Declaration, Event, Start, Subject};
+use crate::graph::timeline::{
+    Declaration, TimelineContext, TimelineEvent, TimelineStart, TimelineSubject,
+};
 use crate::graph::{
     Clock, Conjunct, Datum, Flags, FrameId, Graph, Phase, Run, StepId, Task, Time, spans, versions,
 };
@@ -23,7 +25,7 @@ impl Evaluator {
         }
         let graph = &self.graph;
         let questions = &self.questions;
-        let start = Start {
+        let start = TimelineStart {
             nodes: graph.node_count(),
             sources: sources::of_questions(graph, &self.tracer, questions),
             sole_answers: sole_answers::find(graph, questions),
@@ -43,7 +45,7 @@ impl Evaluator {
     #[inline]
     pub(super) fn in_context<T>(
         &mut self,
-        context: impl FnOnce(&mut Self) -> Context,
+        context: impl FnOnce(&mut Self) -> TimelineContext,
         work: impl FnOnce(&mut Self) -> T,
     ) -> T {
         let is_active = self.graph.timeline.is_active;
@@ -60,7 +62,7 @@ impl Evaluator {
     /// Computes a context and enters it. This is not inlined, so that plain CUE does not pay for
     /// it.
     #[inline(never)]
-    fn enter_context(&mut self, context: impl FnOnce(&mut Self) -> Context) {
+    fn enter_context(&mut self, context: impl FnOnce(&mut Self) -> TimelineContext) {
         let context = context(self);
         self.graph.timeline.enter(context);
     }
@@ -68,7 +70,7 @@ impl Evaluator {
     /// Does some work that the running task does not wait for.
     #[inline]
     pub(super) fn untimed<T>(&mut self, work: impl FnOnce(&mut Self) -> T) -> T {
-        self.in_context(|_| Context::default(), work)
+        self.in_context(|_| TimelineContext::default(), work)
     }
 
     /// Notes that the running task has waited for a node, or would have with slower answers.
@@ -127,7 +129,7 @@ impl Evaluator {
 
     /// The context in which a task runs: its cause, its earliest time, and what it needs before it
     /// can start.
-    pub(super) fn task_context(&self, node: Node, task: Task) -> Context {
+    pub(super) fn task_context(&self, node: Node, task: Task) -> TimelineContext {
         let graph = &self.graph;
         let span = spans::of_task(graph, task.code());
         let (round, wake) = graph.timeline.prediction(node, task);
@@ -137,8 +139,8 @@ impl Evaluator {
             position: (span.file.0, span.start),
             ..Time::at(graph, node, u32::from(task.is_second()))
         };
-        let cause = graph.timeline.step_of(node, Subject::Task(task));
-        Context::task(
+        let cause = graph.timeline.step_of(node, TimelineSubject::Task(task));
+        TimelineContext::task(
             cause,
             start,
             self.schedule
@@ -167,7 +169,7 @@ impl Evaluator {
             && timeline.is_own_answer(target, conjunct)
             && attributes::extends_stand_in(graph, target)
             && timeline.needs_more(
-                timeline.clock(timeline.step_of(target, Subject::Conjunct(conjunct))),
+                timeline.clock(timeline.step_of(target, TimelineSubject::Conjunct(conjunct))),
                 timeline.clock(reference),
             )
     }
@@ -191,14 +193,14 @@ impl Evaluator {
         source: Node,
         conjunct: Conjunct,
         reference: StepId,
-    ) -> Context {
+    ) -> TimelineContext {
         let source = versions::canonical(&self.graph, source);
         let timeline = &mut self.graph.timeline;
-        let original = timeline.step_of(source, Subject::Conjunct(conjunct));
+        let original = timeline.step_of(source, TimelineSubject::Conjunct(conjunct));
         let step = if reference == StepId::NONE {
             original
         } else if timeline.is_late(original) {
-            timeline.push_event(reference, Event::Copy { original, to: node })
+            timeline.push_event(reference, TimelineEvent::Copy { original, to: node })
         } else {
             reference
         };
@@ -206,33 +208,35 @@ impl Evaluator {
         self.schedule
             .clocks
             .advance(&self.graph, node, clock, |clocks| &mut clocks.own);
-        Context::after(step)
+        TimelineContext::after(step)
     }
 
     /// The context in which a constraint of a node is applied to one of its fields.
     pub(super) fn constraint_context(
         &mut self,
         node: Node,
-        constraint: Subject,
+        constraint: TimelineSubject,
         field: Node,
-    ) -> Context {
+    ) -> TimelineContext {
         let timeline = &mut self.graph.timeline;
         let step = timeline.step_of(node, constraint);
         if timeline.declarations(field).is_empty() {
-            return Context::after(step);
+            return TimelineContext::after(step);
         }
-        let is_first = matches!(constraint, Subject::Literal(..));
-        Context::after(timeline.push_event(step, Event::Constraint { field, is_first }))
+        let is_first = matches!(constraint, TimelineSubject::Literal(..));
+        TimelineContext::after(
+            timeline.push_event(step, TimelineEvent::Constraint { field, is_first }),
+        )
     }
 
     /// The context in which a node takes the only branch that is left.
-    pub(super) fn choice_context(&mut self, node: Node, disjunction: Conjunct) -> Context {
+    pub(super) fn choice_context(&mut self, node: Node, disjunction: Conjunct) -> TimelineContext {
         let cause = self
             .graph
             .timeline
-            .step_of(node, Subject::Disjunction(disjunction));
+            .step_of(node, TimelineSubject::Disjunction(disjunction));
         let inputs = self.schedule.clocks.settled(&self.graph, node);
-        Context::task(
+        TimelineContext::task(
             cause,
             Time::at(&self.graph, node, Time::CHOICE_PASS),
             inputs,
@@ -240,9 +244,9 @@ impl Evaluator {
     }
 
     /// The context in which a node makes its forks, which start from the beginning.
-    pub(super) fn fork_context(&mut self, node: Node) -> Context {
+    pub(super) fn fork_context(&mut self, node: Node) -> TimelineContext {
         let inputs = self.schedule.clocks.settled(&self.graph, node);
-        Context::task(
+        TimelineContext::task(
             StepId::NONE,
             Time {
                 level: Reverse(0),
@@ -259,7 +263,7 @@ impl Evaluator {
         node: Node,
         attribute: Node,
         question: QuestionId,
-    ) -> Context {
+    ) -> TimelineContext {
         let graph = &self.graph;
         let clocks = &mut self.schedule.clocks;
         let mut inputs = graph.timeline.of_answer(question);
@@ -267,11 +271,13 @@ impl Evaluator {
             inputs = graph.timeline.join(inputs, clocks.sealed(graph, node));
         }
         clocks.advance(graph, node, inputs, |clocks| &mut clocks.answers);
-        let cause = graph.timeline.step_of(node, Subject::Attribute(attribute));
+        let cause = graph
+            .timeline
+            .step_of(node, TimelineSubject::Attribute(attribute));
         clocks.advance(graph, node, graph.timeline.clock(cause), |clocks| {
             &mut clocks.questions
         });
-        Context::task(
+        TimelineContext::task(
             cause,
             Time::at(&self.graph, node, Time::CHOICE_PASS),
             inputs,
@@ -322,7 +328,9 @@ impl Evaluator {
     pub(super) fn note_conjunct(&mut self, node: Node, conjunct: Conjunct) {
         if self.graph.timeline.is_active {
             let node = versions::canonical(&self.graph, node);
-            self.graph.timeline.note(node, Subject::Conjunct(conjunct));
+            self.graph
+                .timeline
+                .note(node, TimelineSubject::Conjunct(conjunct));
         }
     }
 
@@ -339,7 +347,7 @@ impl Evaluator {
         {
             self.graph
                 .timeline
-                .assign(node, Subject::Conjunct(conjunct), step);
+                .assign(node, TimelineSubject::Conjunct(conjunct), step);
         }
     }
 

@@ -13,7 +13,7 @@ use crate::program::{ExprId, Presence};
 use crate::rules::demands::{self, Demand, GivenValue};
 use crate::rules::effects::EffectId;
 use crate::rules::{requirements, undecided};
-use crate::schedule::potential::Potential;
+use crate::schedule::potential::PotentialValue;
 use crate::{Kinds, Node};
 
 /// The conjuncts of an unknown node that leave no other sign in it.
@@ -325,7 +325,7 @@ impl Evaluator {
         let effect = self.effects.get(id);
         let is_by_chance = effect.is_by_chance;
         let value = match effect.value {
-            Potential::Expr(value, _) => value,
+            PotentialValue::Expr(value, _) => value,
             _ => ExprId::NONE,
         };
 

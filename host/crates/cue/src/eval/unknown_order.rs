@@ -14,7 +14,7 @@ use crate::program::{Core, Declared, Expr, ExprId, FunctionId, Operands, StructI
 use crate::rules::effects::EffectId;
 use crate::rules::requirements;
 use crate::rules::variants::contains;
-use crate::schedule::potential::{Key, Potential};
+use crate::schedule::potential::{MemberKey, PotentialValue};
 use crate::{Kinds, Map, Node, Set};
 
 /// The functions of the package `list` whose result does not depend on the order of their list.
@@ -94,10 +94,12 @@ impl Evaluator {
         for member in &expansion.members {
             let graph = &self.graph;
             let labels: Vec<Label> = match member.key {
-                Key::Label(label) if label.is_regular() && graph.field(node, label).is_some() => {
+                MemberKey::Label(label)
+                    if label.is_regular() && graph.field(node, label).is_some() =>
+                {
                     vec![label]
                 }
-                Key::Computed(_) if !member.is_constraint => {
+                MemberKey::Computed(_) if !member.is_constraint => {
                     let fields = graph.data_arcs(node).into_iter();
                     let labels = fields.map(|field| graph.node(field).label);
                     labels
@@ -179,7 +181,7 @@ impl Evaluator {
         // The fields under a struct's own condition count as mentioned even if it is false.
         if path.is_empty()
             && cause.is_structural
-            && let Potential::Expr(body, _) = self.effects.get(id).value
+            && let PotentialValue::Expr(body, _) = self.effects.get(id).value
             && let Expr::Struct(body) = graph.code().expr(body)
         {
             literals.push(StructId(body));

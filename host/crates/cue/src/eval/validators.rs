@@ -5,8 +5,8 @@ use super::caller::FunctionHost;
 use super::evaluator::Evaluator;
 use crate::builtin::{Failure, Function};
 use crate::graph::{
-    BottomId, Check, Conjunct, Datum, ErrorCode, Flags, NoValue, Operand, Reason, Run, Scalar,
-    Validator, spans,
+    BottomId, Conjunct, Datum, ErrorCode, Flags, NoValue, Operand, Reason, Run, Scalar, Validator,
+    ValidatorCheck, spans,
 };
 use crate::program::{FunctionId, Operands};
 use crate::rules::{cycles, errors, undecided};
@@ -74,7 +74,7 @@ impl Evaluator {
             opens: None,
             expr: conjunct.expr,
             env: conjunct.env,
-            check: Check::Call(index, arguments.into()),
+            check: ValidatorCheck::Call(index, arguments.into()),
         });
         Ok(())
     }
@@ -91,7 +91,7 @@ impl Evaluator {
         if other.expr == conjunct.expr && other.env == conjunct.env {
             return Ok(true);
         }
-        let Check::Call(known, known_arguments) = &other.check else {
+        let ValidatorCheck::Call(known, known_arguments) = &other.check else {
             return Ok(false);
         };
         if !self.program.code.same_function(*known, function)
@@ -113,7 +113,7 @@ impl Evaluator {
 
     /// Whether a validator accepts a scalar.
     pub(super) fn validates(&mut self, validator: &Validator, scalar: Scalar, at: Node) -> bool {
-        let Check::Call(function, arguments) = &validator.check else {
+        let ValidatorCheck::Call(function, arguments) = &validator.check else {
             let probe = self.graph.new_anonymous(at, [Datum::Scalar(scalar)]);
             return !matches!(self.check_match_once(validator, probe), Ok(Some(_)));
         };
@@ -163,7 +163,7 @@ impl Evaluator {
         }
 
         for validator in validators {
-            let Check::Call(function, arguments) = &validator.check else {
+            let ValidatorCheck::Call(function, arguments) = &validator.check else {
                 if self.graph.node(node).scalar.is_none() && !self.graph.is_composite(node) {
                     continue;
                 }

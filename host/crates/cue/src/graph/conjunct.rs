@@ -120,7 +120,7 @@ pub(crate) enum Hosted {
 
 /// A link in the list of references that a conjunct came through.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Reference {
+pub(crate) struct ReferenceLink {
     /// The node that the reference has resolved to.
     pub target: Node,
     /// The node that has followed the reference.
@@ -134,7 +134,7 @@ pub(crate) struct Reference {
 
 /// A reference that a node has followed.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Followed {
+pub(crate) struct FollowedReference {
     pub target: Node,
     /// Whether the node consists of this reference alone.
     pub bare: bool,

@@ -25,12 +25,12 @@ pub(crate) struct Validator {
     pub opens: Option<OccurrenceId>,
     pub expr: ExprId,
     pub env: FrameId,
-    pub check: Check,
+    pub check: ValidatorCheck,
 }
 
 /// What a validator checks.
 #[derive(Clone, Debug)]
-pub(crate) enum Check {
+pub(crate) enum ValidatorCheck {
     /// A function of a standard package, with all arguments but the first.
     Call(FunctionId, Arc<[Value]>),
     /// `matchN` or `matchIf`, with its arguments.
@@ -42,7 +42,7 @@ pub(crate) enum Check {
 /// A pattern constraint of a node.
 #[derive(Clone, Debug)]
 pub(crate) struct Pattern {
-    pub matcher: Matcher,
+    pub matcher: LabelMatcher,
     pub slot: Slot,
     pub env: FrameId,
     pub info: InfoId,
@@ -50,7 +50,7 @@ pub(crate) struct Pattern {
 
 /// Which labels a pattern covers.
 #[derive(Clone, Debug)]
-pub(crate) enum Matcher {
+pub(crate) enum LabelMatcher {
     Kinds(Kinds),
     Text(Text),
     /// A regular expression, and whether a label has to match it (`=~`) or must not (`!~`).

@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::conjunct::Followed;
+use super::conjunct::FollowedReference;
 use super::flags::Flags;
 use super::ids::BottomId;
 use super::node::Phase;
@@ -22,13 +22,13 @@ const SKIPPED_PER_NODE: usize = 4;
 
 /// Which fields of a node stay unevaluated.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Skipped {
+pub(crate) enum SkippedFields {
     Nothing,
     AllButData,
     All,
 }
 
-impl Skipped {
+impl SkippedFields {
     /// Whether `arc` is one of the fields that stay unevaluated.
     pub(crate) fn covers(self, graph: &Graph, arc: Node) -> bool {
         let label = graph.node(arc).label;
@@ -65,7 +65,7 @@ impl Copies {
     }
 
     /// Decides which fields of a settled node can stay unevaluated, and records the decision.
-    fn skip(&mut self, graph: &Graph, node: Node) -> Skipped {
+    fn skip(&mut self, graph: &Graph, node: Node) -> SkippedFields {
         // A node settles again if it gets another conjunct.
         self.originals.remove(&node.0);
         self.reordered.remove(&node.0);
@@ -75,25 +75,25 @@ impl Copies {
         let data = graph.node(node);
         if !self.reordered.contains(&data.parent.0) {
             let Some(reference) = sole_reference(graph, node) else {
-                return Skipped::Nothing;
+                return SkippedFields::Nothing;
             };
             let original = self.original(graph, reference.target);
             if !(is_plain(graph, node)
                 && is_plain(graph, original)
                 && self.is_finished(graph, original))
             {
-                return Skipped::Nothing;
+                return SkippedFields::Nothing;
             }
 
             let has_braces = data.conjuncts.iter().any(|own| own.expr != reference.expr);
             if !has_braces && !graph.is_definition(node) {
                 self.originals.insert(node.0, original);
-                return Skipped::All;
+                return SkippedFields::All;
             }
         }
 
         self.reordered.insert(node.0);
-        Skipped::AllButData
+        SkippedFields::AllButData
     }
 
     /// Whether everything at and below `top` is settled and valid. Definitions may be incomplete.
@@ -114,9 +114,9 @@ impl Copies {
 
             self.inspected += data.arcs.len();
             let skipped = if !data.arcs.is_empty() && self.reordered.contains(&node.0) {
-                Skipped::AllButData
+                SkippedFields::AllButData
             } else {
-                Skipped::Nothing
+                SkippedFields::Nothing
             };
             let arcs = data
                 .arcs
@@ -131,9 +131,9 @@ impl Copies {
 
 impl Graph {
     /// Decides and records which fields of a settled node stay unevaluated.
-    pub(crate) fn skip_copy(&mut self, node: Node) -> Skipped {
+    pub(crate) fn skip_copy(&mut self, node: Node) -> SkippedFields {
         let Some(mut copies) = self.copies.take() else {
-            return Skipped::Nothing;
+            return SkippedFields::Nothing;
         };
         let skipped = copies.skip(self, node);
         self.copies = Some(copies);
@@ -151,7 +151,7 @@ impl Graph {
 }
 
 /// The reference that a struct or a list consists of, possibly in braces.
-fn sole_reference(graph: &Graph, node: Node) -> Option<Followed> {
+fn sole_reference(graph: &Graph, node: Node) -> Option<FollowedReference> {
     let data = graph.node(node);
     if data.arcs.is_empty() || data.conjuncts.len() != 1 {
         return None;

@@ -41,9 +41,11 @@ mod waits;
 pub use bottom::ErrorCode;
 pub(crate) use bottom::{BottomData, Culprit, Reason};
 pub(crate) use clock::{Clock, Time, Wake};
-pub(crate) use conjunct::{Conjunct, ConjunctInfo, CycleType, Datum, Followed, Hosted, Reference};
-pub(crate) use constraints::{Bound, Check, Matcher, Pattern, Validator};
-pub(crate) use copies::Skipped;
+pub(crate) use conjunct::{
+    Conjunct, ConjunctInfo, CycleType, Datum, FollowedReference, Hosted, ReferenceLink,
+};
+pub(crate) use constraints::{Bound, LabelMatcher, Pattern, Validator, ValidatorCheck};
+pub(crate) use copies::SkippedFields;
 pub(crate) use disjuncts::{ChosenBranch, DefaultMark, DefaultMode, Disjunct, Forks, Leaf};
 pub(crate) use flags::Flags;
 pub use ids::QuestionId;

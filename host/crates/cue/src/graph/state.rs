@@ -5,7 +5,7 @@ use std::sync::Arc;
 use pravo_diag::Span;
 use thin_vec::ThinVec;
 
-use super::conjunct::{Conjunct, ConjunctInfo, Followed};
+use super::conjunct::{Conjunct, ConjunctInfo, FollowedReference};
 use super::constraints::{Bound, Pattern, Validator};
 use super::disjuncts::{ChosenBranch, DefaultMark, Disjunct, Forks, Leaf};
 use super::ids::{InfoId, OccurrenceId, TraceId};
@@ -49,7 +49,7 @@ pub(crate) struct NodeState {
     /// The closing occurrences that each of its fields needs evidence for.
     pub requirements: ThinVec<OccurrenceId>,
     /// The references that it has followed.
-    pub origins: ThinVec<Followed>,
+    pub origins: ThinVec<FollowedReference>,
     rare: Option<Box<RareState>>,
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use pravo_diag::Span;
 
 use super::bottom::{self, BottomData, ErrorCode, Reason};
-use super::conjunct::{ConjunctInfo, Datum, Frame, Reference};
+use super::conjunct::{ConjunctInfo, Datum, Frame, ReferenceLink};
 use super::copies::Copies;
 use super::finality::Finality;
 use super::growth;
@@ -47,7 +47,7 @@ pub(crate) struct Graph {
     frames: Table<FrameId, Frame>,
     alias_frames: Map<Frame, FrameId>,
     infos: Table<InfoId, ConjunctInfo>,
-    references: Table<ReferenceId, Reference>,
+    references: Table<ReferenceId, ReferenceLink>,
     bottoms: Table<BottomId, BottomData>,
     data: Table<DatumId, Datum>,
     /// Bytes that are held outside of the tables.
@@ -79,7 +79,7 @@ impl Graph {
                 label: Label::NONE,
             }),
             infos: Table::new(ConjunctInfo::NONE),
-            references: Table::new(Reference {
+            references: Table::new(ReferenceLink {
                 target: NO_NODE,
                 at: NO_NODE,
                 expr: ExprId::NONE,
@@ -198,11 +198,11 @@ impl Graph {
         &self.program.code
     }
 
-    pub(crate) fn reference(&self, id: ReferenceId) -> Option<&Reference> {
+    pub(crate) fn reference(&self, id: ReferenceId) -> Option<&ReferenceLink> {
         self.references.get(id)
     }
 
-    pub(crate) fn push_reference(&mut self, reference: Reference) -> ReferenceId {
+    pub(crate) fn push_reference(&mut self, reference: ReferenceLink) -> ReferenceId {
         self.references.push(reference)
     }
 

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::ids::MAP_ENTRY;
 use super::store::Graph;
 use super::tasks::{Task, TaskCode, Tasks};
-use super::timeline::Subject;
+use super::timeline::TimelineSubject;
 use crate::intern::{Label, Text};
 use crate::program::{Code, Declared, Expr, ExprId, StructId};
 use crate::{Map, Node};
@@ -35,7 +35,7 @@ pub(super) struct TaskIndex {
 impl Graph {
     /// Adds a task behind the others.
     pub(crate) fn push_task(&mut self, node: Node, task: Task) {
-        self.timeline.note(node, Subject::Task(task));
+        self.timeline.note(node, TimelineSubject::Task(task));
         let tasks = &mut self.state_mut(node).tasks;
         tasks.push(task);
         if tasks.is_indexed {

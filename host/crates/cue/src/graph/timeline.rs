@@ -11,7 +11,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use smallvec::SmallVec;
 
 use super::clock::{Clock, Time, Wake};
-use super::conjunct::{Conjunct, Followed};
+use super::conjunct::{Conjunct, FollowedReference};
 use super::ids::{EventId, FrameId, InfoId, MAP_ENTRY, StepId, Table};
 use super::sets::{SetId, Sets};
 use super::tasks::Task;
@@ -19,7 +19,7 @@ use crate::{Map, Node, QuestionId, Set};
 
 /// The bit that tells a field from a question in a set of answers.
 const PRESENCE: u32 = 1 << 31;
-/// The bit that marks a [source](Start::sources) in a set of answers.
+/// The bit that marks a [source](TimelineStart::sources) in a set of answers.
 const SOURCE: u32 = 1 << 30;
 
 /// A member of every set of answers. On its own, it stands for an answer that cannot be named.
@@ -28,7 +28,7 @@ const ANY_ANSWER: u32 = u32::MAX;
 /// What the evaluation waits for before the first answer. Unlike any later state, that is the same
 /// in every run.
 #[derive(Default)]
-pub(crate) struct Start {
+pub(crate) struct TimelineStart {
     /// How many nodes there are.
     pub nodes: usize,
     /// For each question, its owner and the owners that this one depends on. They are the *sources*
@@ -42,7 +42,7 @@ pub(crate) struct Start {
 
 /// A part of a node that has a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Subject {
+pub(crate) enum TimelineSubject {
     Conjunct(Conjunct),
     Task(Task),
     Literal(FrameId, InfoId),
@@ -65,7 +65,7 @@ struct StepData {
 }
 
 #[derive(Clone, Copy)]
-pub(crate) enum Event {
+pub(crate) enum TimelineEvent {
     /// A task has finished, a branch was chosen, or an answer was taken.
     Task { start: Time, inputs: Clock },
     /// A reference or a fork has copied a conjunct, whose step is `original`, to a node.
@@ -76,7 +76,7 @@ pub(crate) enum Event {
 
 struct EventData {
     step: StepId,
-    event: Option<Event>,
+    event: Option<TimelineEvent>,
     /// What its readers wait for.
     clock: Clock,
     time: Time,
@@ -93,11 +93,11 @@ pub(crate) struct Declaration {
 }
 
 /// A reference, its position among those that its node keeps, and its step.
-type LateReference = (Followed, usize, StepId);
+type LateReference = (FollowedReference, usize, StepId);
 
 /// The work that is running.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Context {
+pub(crate) struct TimelineContext {
     pub cause: StepId,
     /// What it has read.
     pub inputs: Clock,
@@ -107,7 +107,7 @@ pub(crate) struct Context {
     step: StepId,
 }
 
-impl Context {
+impl TimelineContext {
     pub fn after(cause: StepId) -> Self {
         Self {
             cause,
@@ -127,12 +127,12 @@ impl Context {
 pub(crate) struct Timeline {
     /// Nothing can be late before the first answer.
     pub is_active: bool,
-    pub context: Context,
-    outer_contexts: Vec<Context>,
-    start: Start,
+    pub context: TimelineContext,
+    outer_contexts: Vec<TimelineContext>,
+    start: TimelineStart,
     steps: Table<StepId, StepData>,
     events: Table<EventId, EventData>,
-    subjects: Map<(Node, Subject), StepId>,
+    subjects: Map<(Node, TimelineSubject), StepId>,
     /// The fields that a late step has made.
     declarations: Map<Node, SmallVec<[Declaration; 1]>>,
     references: Map<Node, SmallVec<[LateReference; 1]>>,
@@ -147,9 +147,9 @@ impl Timeline {
     pub(super) fn new() -> Self {
         Self {
             is_active: false,
-            context: Context::default(),
+            context: TimelineContext::default(),
             outer_contexts: Vec::new(),
-            start: Start::default(),
+            start: TimelineStart::default(),
             steps: Table::new(StepData::default()),
             events: Table::new(EventData {
                 step: StepId::NONE,
@@ -168,13 +168,13 @@ impl Timeline {
     }
 
     /// Starts to record. Until then, nothing is late.
-    pub fn start(&mut self, start: Start) {
+    pub fn start(&mut self, start: TimelineStart) {
         self.is_active = true;
         self.start = start;
     }
 
     /// Makes `context` the running work, until the matching call of [`Self::leave`].
-    pub fn enter(&mut self, context: Context) {
+    pub fn enter(&mut self, context: TimelineContext) {
         self.outer_contexts
             .push(std::mem::replace(&mut self.context, context));
     }
@@ -199,7 +199,7 @@ impl Timeline {
     /// The only answer that a node waited for at the start, given the node and its ancestors. A
     /// newer node counts as part of its parent.
     pub fn sole_answer(&self, mut ancestors: impl Iterator<Item = Node>) -> Option<QuestionId> {
-        let Start {
+        let TimelineStart {
             nodes,
             sole_answers,
             ..
@@ -318,7 +318,7 @@ impl Timeline {
     }
 
     /// The event that a step is, if any.
-    pub fn event(&self, step: StepId) -> Option<Event> {
+    pub fn event(&self, step: StepId) -> Option<TimelineEvent> {
         let nearest = self.nearest(step);
         if nearest.step == step {
             nearest.event
@@ -342,7 +342,7 @@ impl Timeline {
 
     /// The step that has added a part to a node, or `StepId::NONE` if none was recorded.
     #[inline]
-    pub fn step_of(&self, node: Node, subject: Subject) -> StepId {
+    pub fn step_of(&self, node: Node, subject: TimelineSubject) -> StepId {
         if !self.is_active {
             return StepId::NONE;
         }
@@ -354,8 +354,8 @@ impl Timeline {
 
     /// Whether a conjunct of a node is the answer to a question that it has asked itself.
     pub fn is_own_answer(&self, node: Node, conjunct: Conjunct) -> bool {
-        let cause = self.cause(self.step_of(node, Subject::Conjunct(conjunct)));
-        matches!(self.event(cause), Some(Event::Task { start, .. }) if start.node == node)
+        let cause = self.cause(self.step_of(node, TimelineSubject::Conjunct(conjunct)));
+        matches!(self.event(cause), Some(TimelineEvent::Task { start, .. }) if start.node == node)
     }
 
     /// The step of the literal that has pushed a frame, if that is late.
@@ -380,7 +380,7 @@ impl Timeline {
 
     /// Whether a part of a node and a repetition of it need different answers. Either can then come
     /// first, so both have to be kept.
-    pub fn races(&self, node: Node, subject: Subject, repetition: Clock) -> bool {
+    pub fn races(&self, node: Node, subject: TimelineSubject, repetition: Clock) -> bool {
         let first = self.clock(self.step_of(node, subject));
         first.needs_answer()
             && (self.needs_more(first, repetition) || self.needs_more(repetition, first))
@@ -398,7 +398,7 @@ impl Timeline {
     /// The step that the effects of the running work follow from. For a task that depends on an
     /// answer, this is an event, which is recorded anew whenever the task has read more.
     pub fn current(&mut self) -> StepId {
-        let Context {
+        let TimelineContext {
             cause,
             inputs,
             start,
@@ -412,7 +412,7 @@ impl Timeline {
         }
 
         if step == StepId::NONE {
-            self.context.step = self.push_event(cause, Event::Task { start, inputs });
+            self.context.step = self.push_event(cause, TimelineEvent::Task { start, inputs });
         }
         self.context.step
     }
@@ -446,7 +446,7 @@ impl Timeline {
 
     /// Records an event that follows from `cause`, and computes its clock and time. Returns its
     /// step.
-    pub fn push_event(&mut self, cause: StepId, event: Event) -> StepId {
+    pub fn push_event(&mut self, cause: StepId, event: TimelineEvent) -> StepId {
         let cause = if cause == StepId::NONE {
             self.push_step(cause)
         } else {
@@ -456,7 +456,7 @@ impl Timeline {
         let before = self.nearest(cause);
         let id = self.events.next_id();
         let (clock, time, may_wait) = match event {
-            Event::Task { start, inputs } => {
+            TimelineEvent::Task { start, inputs } => {
                 let waits = !self.is_subset(inputs.answers, before.clock.answers);
                 let time = self.finish(
                     start,
@@ -485,7 +485,7 @@ impl Timeline {
                     waits,
                 )
             }
-            Event::Copy { original, .. } => {
+            TimelineEvent::Copy { original, .. } => {
                 let original = self.nearest(original);
                 let time = if original.time.round > before.time.round {
                     original.time
@@ -497,7 +497,7 @@ impl Timeline {
                 (clock, Time { round, ..time }, true)
             }
             // Which declaration has made the field depends on timing, so that is left out.
-            Event::Constraint { .. } => {
+            TimelineEvent::Constraint { .. } => {
                 let any = Clock {
                     answers: self.only(ANY_ANSWER),
                     time: Time::default(),
@@ -520,7 +520,7 @@ impl Timeline {
 
     /// Gives a part of a node a step, if the running work is late.
     #[inline]
-    pub fn note(&mut self, node: Node, subject: Subject) {
+    pub fn note(&mut self, node: Node, subject: TimelineSubject) {
         if self.is_active
             && let Some(step) = self.next_if_late()
         {
@@ -529,14 +529,14 @@ impl Timeline {
     }
 
     /// Records the step that has added a part to a node, unless the part has a step already.
-    pub fn assign(&mut self, node: Node, subject: Subject, step: StepId) {
+    pub fn assign(&mut self, node: Node, subject: TimelineSubject, step: StepId) {
         self.subjects.entry((node, subject)).or_insert(step);
     }
 
     /// Gives a step to a task that has to wait, so that it keeps its place among the other tasks of
     /// its node.
     pub fn note_waiting(&mut self, node: Node, task: Task) {
-        let entry = self.subjects.entry((node, Subject::Task(task)));
+        let entry = self.subjects.entry((node, TimelineSubject::Task(task)));
         entry.or_insert_with(|| self.steps.push(StepData::default()));
     }
 
@@ -545,7 +545,7 @@ impl Timeline {
         if self.is_active
             && let Some(step) = self.next_if_late()
         {
-            self.assign(node, Subject::Literal(frame, info), step);
+            self.assign(node, TimelineSubject::Literal(frame, info), step);
             self.frames.entry(frame).or_insert(step);
             self.structs.insert(node);
         }
@@ -553,7 +553,7 @@ impl Timeline {
 
     /// Records a reference that a node has followed, if the running work is late. `position` is its
     /// place among the node's origins.
-    pub fn note_reference(&mut self, node: Node, followed: Followed, position: usize) {
+    pub fn note_reference(&mut self, node: Node, followed: FollowedReference, position: usize) {
         if self.is_active
             && let Some(step) = self.next_if_late()
         {
@@ -571,7 +571,7 @@ impl Timeline {
         field: Node,
         is_new: bool,
         nodes: u32,
-    ) -> Context {
+    ) -> TimelineContext {
         let cause = self.current();
         if self.is_late(cause) {
             self.structs.insert(node);
@@ -590,7 +590,7 @@ impl Timeline {
                 .or_default()
                 .push(Declaration { step, nodes });
         }
-        Context::after(step)
+        TimelineContext::after(step)
     }
 
     pub(super) fn memory(&self) -> usize {

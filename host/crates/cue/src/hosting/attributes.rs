@@ -3,7 +3,7 @@
 use smallvec::SmallVec;
 
 use super::tracer::Tracer;
-use crate::graph::timeline::Subject;
+use crate::graph::timeline::TimelineSubject;
 use crate::graph::{BottomId, Conjunct, ConjunctInfo, Flags, Graph, Hosted, NO_NODE, Phase, state};
 use crate::program::ExprId;
 use crate::{Kinds, Node};
@@ -122,6 +122,8 @@ pub(crate) fn note_askable(graph: &mut Graph, node: Node, info: ConjunctInfo) {
         .any(|other| (other.owner, other.via) == (info.owner, info.via))
     {
         state::push_lean(askable, info);
-        graph.timeline.note(node, Subject::Attribute(info.via));
+        graph
+            .timeline
+            .note(node, TimelineSubject::Attribute(info.via));
     }
 }

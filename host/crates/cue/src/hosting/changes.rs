@@ -40,7 +40,7 @@ impl ValueSummary {
 
 /// The changes and the progress that the host has yet to be told about.
 #[derive(Default)]
-pub(crate) struct Changes {
+pub(crate) struct HostChanges {
     /// How many runs have ended. The host reads values between them.
     runs: u32,
     /// For each node, the run in which it has settled.
@@ -54,7 +54,7 @@ pub(crate) struct Changes {
     progressed: Vec<Node>,
 }
 
-impl Changes {
+impl HostChanges {
     pub fn note_settled(&mut self, node: Node) {
         let index = node.0 as usize;
         if self.settled_in.len() <= index {

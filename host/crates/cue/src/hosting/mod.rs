@@ -17,7 +17,7 @@ mod tracer;
 mod traces;
 mod watched;
 
-pub(crate) use changes::Changes;
+pub(crate) use changes::HostChanges;
 pub(crate) use given::GivenData;
 pub use questions::{Answer, Question};
 pub(crate) use questions::{QuestionState, Questions};

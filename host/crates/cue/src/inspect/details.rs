@@ -4,17 +4,17 @@ use std::sync::Arc;
 
 use pravo_diag::Span;
 
-use crate::graph::{Check, Flags, Graph, NO_NODE, paths, spans};
+use crate::graph::{Flags, Graph, NO_NODE, ValidatorCheck, paths, spans};
 use crate::intern::LabelKind;
 use crate::program::{Operator, Presence};
 use crate::{Kinds, Node, Value};
 
 /// The arguments of the validators of a node, in their order.
 pub(crate) fn validator_arguments(graph: &Graph, node: Node) -> Vec<Arc<[Value]>> {
-    let arguments = |check: &Check| match check {
-        Check::Call(_, arguments) => Some(Arc::clone(arguments)),
-        Check::Match(..) => Some(Arc::default()),
-        Check::Equality(..) => None,
+    let arguments = |check: &ValidatorCheck| match check {
+        ValidatorCheck::Call(_, arguments) => Some(Arc::clone(arguments)),
+        ValidatorCheck::Match(..) => Some(Arc::default()),
+        ValidatorCheck::Equality(..) => None,
     };
     checks(graph, graph.deref(node))
         .filter_map(arguments)
@@ -25,13 +25,13 @@ pub(crate) fn validator_arguments(graph: &Graph, node: Node) -> Vec<Arc<[Value]>
 /// `matchIf`.
 pub(crate) fn validator_names(graph: &Graph, node: Node) -> Vec<Option<String>> {
     checks(graph, graph.deref(node))
-        .filter(|check| !matches!(check, Check::Equality(..)))
+        .filter(|check| !matches!(check, ValidatorCheck::Equality(..)))
         .map(|check| function_name(graph, check))
         .collect()
 }
 
-fn function_name(graph: &Graph, check: &Check) -> Option<String> {
-    let Check::Call(function, _) = check else {
+fn function_name(graph: &Graph, check: &ValidatorCheck) -> Option<String> {
+    let ValidatorCheck::Call(function, _) = check else {
         return None;
     };
     let (package, function) = graph.code().function(*function)?;
@@ -46,7 +46,7 @@ fn function_name(graph: &Graph, check: &Check) -> Option<String> {
 pub(crate) fn equalities(graph: &Graph, node: Node) -> Vec<(Operator, Node)> {
     checks(graph, node)
         .filter_map(|check| {
-            if let Check::Equality(operator, target) = check {
+            if let ValidatorCheck::Equality(operator, target) = check {
                 Some((*operator, *target))
             } else {
                 None
@@ -55,7 +55,7 @@ pub(crate) fn equalities(graph: &Graph, node: Node) -> Vec<(Operator, Node)> {
         .collect()
 }
 
-fn checks(graph: &Graph, node: Node) -> impl Iterator<Item = &Check> {
+fn checks(graph: &Graph, node: Node) -> impl Iterator<Item = &ValidatorCheck> {
     graph
         .state(node)
         .into_iter()

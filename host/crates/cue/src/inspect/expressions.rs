@@ -5,8 +5,8 @@ use std::sync::Arc;
 use super::fields;
 use crate::eval::Evaluator;
 use crate::graph::{
-    Conjunct, Datum, Flags, Followed, FrameId, Graph, InfoId, NodeData, Run, StructInfo, Target,
-    Term,
+    Conjunct, Datum, Flags, FollowedReference, FrameId, Graph, InfoId, NodeData, Run, StructInfo,
+    Target, Term,
 };
 use crate::program::{Core, Declared, Expr, ExprId, FunctionId, Operands, Presence, StructId};
 use crate::{Kinds, Node};
@@ -246,8 +246,8 @@ pub(crate) fn named_argument(graph: &Graph, node: Node) -> Option<Node> {
     origins
         .iter()
         .rev()
-        .find(|Followed { bare, .. }| *bare)
-        .map(|Followed { target, .. }| *target)
+        .find(|FollowedReference { bare, .. }| *bare)
+        .map(|FollowedReference { target, .. }| *target)
 }
 
 /// A new node that unifies the given ones.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use thin_vec::ThinVec;
 
 use crate::eval::Evaluator;
-use crate::graph::{Conjunct, Flags, Graph, Matcher, Pattern, Run, StructInfo};
+use crate::graph::{Conjunct, Flags, Graph, LabelMatcher, Pattern, Run, StructInfo};
 use crate::intern::{Label, LabelKind};
 use crate::limits::LimitExceeded;
 use crate::order::sharing;
@@ -242,11 +242,11 @@ pub(crate) fn any_field(eval: &mut Evaluator, node: Node) -> Run<Option<Node>> {
         .state(node)
         .map_or_else(ThinVec::new, |state| state.patterns.clone());
     patterns.retain(|pattern| match pattern.matcher {
-        Matcher::Kinds(kinds) => kinds.intersects(Kinds::STRING),
-        Matcher::Node(label) => {
+        LabelMatcher::Kinds(kinds) => kinds.intersects(Kinds::STRING),
+        LabelMatcher::Node(label) => {
             eval.graph.kinds(label).contains(Kinds::STRING) && !eval.graph.is_constrained(label)
         }
-        Matcher::Text(_) | Matcher::Regex(..) => false,
+        LabelMatcher::Text(_) | LabelMatcher::Regex(..) => false,
     });
     if patterns.is_empty() {
         return Ok(None);

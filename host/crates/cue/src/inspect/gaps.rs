@@ -8,7 +8,7 @@ use crate::hosting::QuestionSet;
 use crate::intern::Label;
 use crate::program::{Declared, NOWHERE, Presence};
 use crate::rules::errors;
-use crate::schedule::potential::{Key, Outline, Potential, Scope};
+use crate::schedule::potential::{MemberKey, PotentialOutline, PotentialScope, PotentialValue};
 use crate::{Map, Node, Set};
 
 /// A part that a node may lack.
@@ -21,7 +21,7 @@ pub struct Gap {
     /// [`Session::failures`](crate::session::Session::failures).
     pub asks: QuestionSet,
     pub place: Place,
-    values: Vec<Potential>,
+    values: Vec<PotentialValue>,
 }
 
 /// Where a [`Gap`] is in its node.
@@ -50,26 +50,32 @@ pub enum Holds {
 impl Gap {
     /// Whether the gap might hold, at any depth, a value whose outline `is_wanted`. Definitions are
     /// searched only where they are used.
-    pub(crate) fn search(&self, graph: &Graph, is_wanted: impl Fn(&Outline) -> bool) -> Holds {
+    pub(crate) fn search(
+        &self,
+        graph: &Graph,
+        is_wanted: impl Fn(&PotentialOutline) -> bool,
+    ) -> Holds {
         let mut open = self.values.clone();
         let mut result = Holds::No;
         let mut expressions = Set::default();
         let mut nodes = Set::default();
         while let Some(value) = open.pop() {
             let is_new = match &value {
-                Potential::Expr(expr, Scope::Frame(frame)) => {
+                PotentialValue::Expr(expr, PotentialScope::Frame(frame)) => {
                     expressions.insert((*expr, Some(*frame)))
                 }
-                Potential::Expr(expr, Scope::Inner(..)) => expressions.insert((*expr, None)),
-                Potential::Node(node) => nodes.insert(*node),
-                Potential::Declaration(..) => true,
-                Potential::Data => false,
-                Potential::Anything => result == Holds::No,
+                PotentialValue::Expr(expr, PotentialScope::Inner(..)) => {
+                    expressions.insert((*expr, None))
+                }
+                PotentialValue::Node(node) => nodes.insert(*node),
+                PotentialValue::Declaration(..) => true,
+                PotentialValue::Data => false,
+                PotentialValue::Anything => result == Holds::No,
             };
             if !is_new {
                 continue;
             }
-            let outline = Outline::of(graph, &value);
+            let outline = PotentialOutline::of(graph, &value);
             if is_wanted(&outline) {
                 return Holds::Yes;
             }
@@ -77,8 +83,9 @@ impl Gap {
                 result = Holds::CannotTell;
             }
             let members = outline.members.into_iter();
-            let members = members
-                .filter(|member| !matches!(member.key, Key::Label(label) if label.is_definition()));
+            let members = members.filter(
+                |member| !matches!(member.key, MemberKey::Label(label) if label.is_definition()),
+            );
             open.extend(members.map(|member| member.value).chain(outline.arguments));
         }
         result
@@ -108,7 +115,9 @@ pub(crate) fn of(eval: &mut Evaluator, node: Node) -> Vec<Gap> {
             eval.possible_members(node)
                 .into_iter()
                 .map(|member| match member.key {
-                    Key::Label(label) if !label.is_index() => (Place::Field(label), member.value),
+                    MemberKey::Label(label) if !label.is_index() => {
+                        (Place::Field(label), member.value)
+                    }
                     _ => (Place::Members, member.value),
                 }),
         );
@@ -135,7 +144,7 @@ pub(crate) fn of(eval: &mut Evaluator, node: Node) -> Vec<Gap> {
 }
 
 /// The patterns, optional fields and element types that would apply to a new member.
-fn constraints(eval: &mut Evaluator, node: Node, place: Place) -> Vec<Potential> {
+fn constraints(eval: &mut Evaluator, node: Node, place: Place) -> Vec<PotentialValue> {
     let label = match place {
         Place::Field(label) => Some(label),
         Place::Members => None,
@@ -145,7 +154,10 @@ fn constraints(eval: &mut Evaluator, node: Node, place: Place) -> Vec<Potential>
     let patterns = eval.graph.state(node).map(|state| state.patterns.clone());
     for pattern in patterns.into_iter().flatten() {
         if label.is_none_or(|label| label.is_regular() && eval.matches(&pattern.matcher, label)) {
-            values.push(Potential::slot(pattern.slot, &Scope::Frame(pattern.env)));
+            values.push(PotentialValue::slot(
+                pattern.slot,
+                &PotentialScope::Frame(pattern.env),
+            ));
         }
     }
 
@@ -165,14 +177,17 @@ fn constraints(eval: &mut Evaluator, node: Node, place: Place) -> Vec<Potential>
                 && label.is_none_or(|label| label == field.label)
                 && graph.field(node, field.label).is_none()
             {
-                values.push(Potential::slot(field.slot, &Scope::Frame(literal.frame)));
+                values.push(PotentialValue::slot(
+                    field.slot,
+                    &PotentialScope::Frame(literal.frame),
+                ));
             }
         }
     }
 
     let list = graph.state(node).and_then(|state| state.list.as_deref());
     let rests = list.into_iter().flat_map(|list| &list.rests);
-    values.extend(rests.filter_map(|(_, rest)| rest.map(Potential::of)));
+    values.extend(rests.filter_map(|(_, rest)| rest.map(PotentialValue::of)));
     values
 }
 
@@ -207,7 +222,7 @@ fn of_choice(eval: &mut Evaluator, node: Node) -> Option<Gap> {
         .conjuncts
         .iter()
         .copied()
-        .map(Potential::of)
+        .map(PotentialValue::of)
         .collect();
 
     let at = spans.first().copied();

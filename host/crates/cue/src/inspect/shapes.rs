@@ -4,8 +4,8 @@ use pravo_diag::Span;
 
 use crate::eval::Evaluator;
 use crate::graph::{
-    BottomId, Bound, Check, Disjunct, ErrorCode, Flags, Graph, NoValue, Phase, Run, Scalar,
-    StructInfo, spans,
+    BottomId, Bound, Disjunct, ErrorCode, Flags, Graph, NoValue, Phase, Run, Scalar, StructInfo,
+    ValidatorCheck, spans,
 };
 use crate::order::FieldOrder;
 use crate::program::{Declared, Operator, Presence, StructId};
@@ -129,7 +129,7 @@ pub(crate) fn shape(graph: &Graph, node: Node) -> Shape {
     let validators = state
         .validators
         .iter()
-        .filter(|validator| !matches!(validator.check, Check::Equality(..)))
+        .filter(|validator| !matches!(validator.check, ValidatorCheck::Equality(..)))
         .map(|validator| validator.expr)
         .chain(state.function)
         .map(|expr| spans::of_expr(graph, expr))

@@ -12,10 +12,10 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use crate::graph::sets::SetId;
-use crate::graph::timeline::{Declaration, Event, Subject, Timeline};
+use crate::graph::timeline::{Declaration, Timeline, TimelineEvent, TimelineSubject};
 use crate::graph::{
-    Clock, Conjunct, Followed, Graph, Id, NO_NODE, NodeData, StepId, StructInfo, Time, Wake,
-    versions,
+    Clock, Conjunct, FollowedReference, Graph, Id, NO_NODE, NodeData, StepId, StructInfo, Time,
+    Wake, versions,
 };
 use crate::{Map, Node, QuestionId, Set};
 
@@ -133,7 +133,7 @@ impl<'g> ArrivalSorter<'g> {
     pub fn step_of(&self, node: Node, conjunct: Conjunct) -> StepId {
         self.timeline.step_of(
             versions::canonical(self.graph, node),
-            Subject::Conjunct(conjunct),
+            TimelineSubject::Conjunct(conjunct),
         )
     }
 
@@ -155,7 +155,7 @@ impl<'g> ArrivalSorter<'g> {
 
     /// Sorts the references that a node has followed. A node keeps only its first few, in `kept`,
     /// so the late references are taken from the timeline.
-    fn references(&self, node: Node, kept: &[Followed]) -> Vec<Followed> {
+    fn references(&self, node: Node, kept: &[FollowedReference]) -> Vec<FollowedReference> {
         let mut all = Vec::from_iter(kept.iter().map(|followed| (*followed, StepId::NONE)));
         for &(followed, position, step) in self.timeline.references(node) {
             if position < kept.len() {
@@ -219,11 +219,13 @@ impl<'g> ArrivalSorter<'g> {
             let cause = self.position_of(self.timeline.cause(step));
             match self.timeline.event(step) {
                 None => StepPosition::clone(&cause),
-                Some(Event::Task { start, inputs }) => self.task(step, &cause, start, inputs),
-                Some(Event::Copy { original, to }) => {
+                Some(TimelineEvent::Task { start, inputs }) => {
+                    self.task(step, &cause, start, inputs)
+                }
+                Some(TimelineEvent::Copy { original, to }) => {
                     self.copy(step, &cause, &self.position_of(original), to)
                 }
-                Some(Event::Constraint { field, is_first }) => {
+                Some(TimelineEvent::Constraint { field, is_first }) => {
                     self.constraint(step, &cause, field, is_first)
                 }
             }
@@ -401,13 +403,17 @@ impl<'g> ArrivalSorter<'g> {
     }
 }
 
-fn literal(one: &StructInfo) -> Subject {
-    Subject::Literal(one.frame, one.info)
+fn literal(one: &StructInfo) -> TimelineSubject {
+    TimelineSubject::Literal(one.frame, one.info)
 }
 
 /// Puts the disjunctions of a node in order, since it decides them one after another.
 pub(crate) fn sort_disjunctions(graph: &Graph, node: Node, all: &mut [Conjunct]) {
-    let step = |one: &Conjunct| graph.timeline.step_of(node, Subject::Disjunction(*one));
+    let step = |one: &Conjunct| {
+        graph
+            .timeline
+            .step_of(node, TimelineSubject::Disjunction(*one))
+    };
     if all.len() > 1
         && all.iter().any(|one| graph.timeline.is_late(step(one)))
         && let Some(sorter) = ArrivalSorter::of_steps(graph, node, all.iter().map(step).collect())
@@ -447,7 +453,7 @@ fn with_causes(timeline: &Timeline, steps: &[StepId]) -> Set<StepId> {
     while let Some(step) = open.pop() {
         if timeline.is_late(step) && found.insert(step) {
             open.push(timeline.cause(step));
-            if let Some(Event::Copy { original, .. }) = timeline.event(step) {
+            if let Some(TimelineEvent::Copy { original, .. }) = timeline.event(step) {
                 open.push(original);
             }
         }
@@ -460,13 +466,13 @@ fn with_causes(timeline: &Timeline, steps: &[StepId]) -> Set<StepId> {
 fn waits_only_for(graph: &Graph, step: StepId, answer: QuestionId) -> bool {
     let timeline = &graph.timeline;
     match timeline.event(step) {
-        Some(Event::Task { start, inputs }) => {
+        Some(TimelineEvent::Task { start, inputs }) => {
             timeline.has_only(inputs, answer) && sole_answer(graph, start.node) == Some(answer)
         }
-        Some(Event::Constraint { field, .. }) => timeline
+        Some(TimelineEvent::Constraint { field, .. }) => timeline
             .declarations(field)
             .iter()
             .all(|one| timeline.has_only(timeline.clock(one.step), answer)),
-        Some(Event::Copy { .. }) | None => true,
+        Some(TimelineEvent::Copy { .. }) | None => true,
     }
 }

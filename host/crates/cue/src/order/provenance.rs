@@ -2,7 +2,9 @@
 
 use super::view::OrderView;
 use crate::Node;
-use crate::graph::{ChosenBranch, Followed, Graph, InfoId, NodeData, ReferenceId, StructInfo};
+use crate::graph::{
+    ChosenBranch, FollowedReference, Graph, InfoId, NodeData, ReferenceId, StructInfo,
+};
 use crate::program::{Declared, Expr, ExprId, StructId};
 
 /// The struct literals and the other expressions that are operands of `&`, each list sorted.
@@ -32,21 +34,26 @@ pub(super) fn path_to(
     let (count, first) = reference_path(graph, graph.info(info).references, data.followed);
     let is_general = |expr: &ExprId| graph.code().general.contains(expr);
     let origins = data.state.as_ref().map_or(&[][..], |state| &state.origins);
-    let general = first
-        .filter(is_general)
-        .and_then(|first| origins.iter().find(|Followed { expr, .. }| *expr == first));
-    let Some(Followed { target, .. }) = general else {
+    let general = first.filter(is_general).and_then(|first| {
+        origins
+            .iter()
+            .find(|FollowedReference { expr, .. }| *expr == first)
+    });
+    let Some(FollowedReference { target, .. }) = general else {
         return (count, first);
     };
     let mut others = origins.iter().filter(
-        |Followed {
+        |FollowedReference {
              target: other,
              expr,
              ..
          }| target == other && !is_general(expr),
     );
-    let own = others.find(|Followed { expr, .. }| has_own(graph, data, *expr));
-    (count, own.map(|Followed { expr, .. }| *expr).or(first))
+    let own = others.find(|FollowedReference { expr, .. }| has_own(graph, data, *expr));
+    (
+        count,
+        own.map(|FollowedReference { expr, .. }| *expr).or(first),
+    )
 }
 
 /// Whether a reference is written in the node itself.

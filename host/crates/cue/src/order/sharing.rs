@@ -3,7 +3,7 @@
 use smallvec::SmallVec;
 
 use crate::Node;
-use crate::graph::{Conjunct, Disjunct, Followed, Graph, NO_NODE};
+use crate::graph::{Conjunct, Disjunct, FollowedReference, Graph, NO_NODE};
 use crate::intern::Label;
 
 /// How many references, and how many ancestors of each, are followed.
@@ -59,10 +59,10 @@ fn only_reference(graph: &Graph, node: Node) -> Option<Node> {
     }
     let state = graph.state(node)?;
     let referred = |conjunct: &Conjunct| {
-        let Followed { target, .. } = state
+        let FollowedReference { target, .. } = state
             .origins
             .iter()
-            .find(|Followed { expr, .. }| *expr == conjunct.expr)?;
+            .find(|FollowedReference { expr, .. }| *expr == conjunct.expr)?;
         Some(graph.deref(*target))
     };
     let mut targets = graph.node(node).conjuncts.iter().map(referred);

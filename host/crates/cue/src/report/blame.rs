@@ -4,7 +4,7 @@ use pravo_diag::Span;
 
 use crate::Node;
 use crate::graph::{
-    BottomData, BottomId, ErrorCode, Flags, Followed, Graph, NO_NODE, spans, versions,
+    BottomData, BottomId, ErrorCode, Flags, FollowedReference, Graph, NO_NODE, spans, versions,
 };
 use crate::rules::ALIASES;
 
@@ -30,9 +30,9 @@ pub(super) fn cycle_node(graph: &Graph, bottom: &BottomData) -> Node {
     let origins = graph
         .state(bottom.node)
         .map_or(&[][..], |state| &state.origins);
-    if let Some(Followed { target, .. }) = origins
+    if let Some(FollowedReference { target, .. }) = origins
         .iter()
-        .find(|Followed { expr, .. }| spans::of_expr(graph, *expr) == span)
+        .find(|FollowedReference { expr, .. }| spans::of_expr(graph, *expr) == span)
         && !is_within(graph, bottom.node, graph.deref(*target))
         && let Some(own) = cycle_below(graph, graph.deref(*target), span)
     {
@@ -104,7 +104,7 @@ fn follow_sharing(graph: &Graph, node: Node, span: Span) -> Node {
         let [only] = graph.node(at).conjuncts.as_slice() else {
             break;
         };
-        let Some(Followed { target, expr, .. }) = graph
+        let Some(FollowedReference { target, expr, .. }) = graph
             .state(at)
             .and_then(|state| state.origins.first().copied())
         else {

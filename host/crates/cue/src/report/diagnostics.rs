@@ -3,7 +3,7 @@
 use pravo_diag::{Diagnostic, codes};
 
 use super::blame;
-use super::reporter::Report;
+use super::reporter::ErrorReporter;
 use crate::graph::{
     BottomData, BottomId, Conjunct, ErrorCode, InfoId, NO_NODE, Reason, StructInfo, paths, spans,
 };
@@ -12,7 +12,7 @@ use crate::program::{Declared, NOWHERE, Operator};
 use crate::rules::branches;
 use crate::{Kinds, Node};
 
-impl Report<'_> {
+impl ErrorReporter<'_> {
     /// Turns an error into a diagnostic with its code, path, spans and advice. The reason is hidden
     /// if it could reveal a sensitive value.
     pub(crate) fn diagnostic(&self, bottom: BottomId) -> Diagnostic {

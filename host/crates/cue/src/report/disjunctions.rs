@@ -1,6 +1,6 @@
 //! The message for an empty disjunction: why each branch fails, and which came closest.
 
-use super::reporter::Report;
+use super::reporter::ErrorReporter;
 use crate::graph::{BottomData, BottomId, Culprit, Reason, Scalar, paths, versions};
 use crate::program::Expr;
 use crate::{Kinds, Node};
@@ -8,7 +8,7 @@ use crate::{Kinds, Node};
 /// How many branches a message lists.
 const SHOWN: usize = 8;
 
-impl Report<'_> {
+impl ErrorReporter<'_> {
     /// The distinct messages of the branches that are `error(…)`. They replace the reasons why the
     /// other branches failed.
     pub(super) fn custom_messages(&self, data: &BottomData) -> Vec<&str> {

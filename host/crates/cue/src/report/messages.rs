@@ -1,10 +1,10 @@
 //! The message for each reason of an error.
 
-use super::reporter::Report;
+use super::reporter::ErrorReporter;
 use crate::Node;
 use crate::graph::{BottomId, NO_NODE, Reason, bottom, paths, versions};
 
-impl Report<'_> {
+impl ErrorReporter<'_> {
     /// The message of an error.
     pub(crate) fn bottom_text(&self, bottom: BottomId) -> String {
         let mut text = self.reason_text(bottom);

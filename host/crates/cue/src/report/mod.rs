@@ -9,4 +9,4 @@ mod reporter;
 mod secrets;
 mod show;
 
-pub(crate) use reporter::Report;
+pub(crate) use reporter::ErrorReporter;

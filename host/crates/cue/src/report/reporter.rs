@@ -5,7 +5,7 @@ use crate::hosting::Tracer;
 use crate::suggest::Suggestions;
 
 /// Read access to an evaluation, for making messages.
-pub(crate) struct Report<'s> {
+pub(crate) struct ErrorReporter<'s> {
     pub graph: &'s Graph,
     pub tracer: &'s Tracer,
     pub suggestions: &'s Suggestions,

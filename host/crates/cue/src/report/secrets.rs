@@ -2,7 +2,7 @@
 
 use pravo_diag::Diagnostic;
 
-use super::reporter::Report;
+use super::reporter::ErrorReporter;
 use crate::Node;
 use crate::graph::{BottomData, Flags, NO_NODE, Reason, paths, spans};
 use crate::intern::Label;
@@ -12,7 +12,7 @@ use crate::program::NOWHERE;
 const HIDDEN: &str =
     "a (sensitive value) is invalid; the reason is hidden because it could reveal the value";
 
-impl Report<'_> {
+impl ErrorReporter<'_> {
     /// Whether an error, or one of its parts, may reveal a sensitive value.
     fn reveals_secret(&self, data: &BottomData) -> bool {
         let own = data.secret

@@ -1,6 +1,6 @@
 //! Values and expressions as text for messages.
 
-use super::reporter::Report;
+use super::reporter::ErrorReporter;
 use crate::Kinds;
 use crate::graph::{Culprit, Term, paths};
 use crate::program::{Declared, Element, Expr, ExprId, ListId, StructId};
@@ -8,7 +8,7 @@ use crate::program::{Declared, Element, Expr, ExprId, ListId, StructId};
 /// How many fields or elements a message lists.
 const MOST_LISTED_MEMBERS: usize = 6;
 
-impl Report<'_> {
+impl ErrorReporter<'_> {
     /// An expression as a message shows it. An expression without a short form is shown as `kinds`.
     pub(crate) fn expr_text(&self, expr: ExprId, kinds: Kinds) -> String {
         if let Some(scalar) = self.graph.scalar_of(expr) {

@@ -12,8 +12,8 @@
 use super::{errors, references};
 use crate::Node;
 use crate::graph::{
-    BottomId, Conjunct, ConjunctInfo, CycleType, ErrorCode, Flags, Followed, FrameId, Graph,
-    InfoId, NO_NODE, Phase, Reference, ReferenceId, versions,
+    BottomId, Conjunct, ConjunctInfo, CycleType, ErrorCode, Flags, FollowedReference, FrameId,
+    Graph, InfoId, NO_NODE, Phase, ReferenceId, ReferenceLink, versions,
 };
 use crate::hosting::Tracer;
 use crate::program::{Expr, ExprId};
@@ -152,7 +152,7 @@ pub(crate) fn detect(
 
     // No cycle was found. Record the reference for the conjuncts that come through it.
     let level = graph.node(node).level;
-    info.references = graph.push_reference(Reference {
+    info.references = graph.push_reference(ReferenceLink {
         target,
         at: node,
         expr: conjunct.expr,
@@ -278,7 +278,7 @@ fn refers_only_to(graph: &Graph, node: Node, other: Node, left: &mut u32) -> boo
 fn leads_only_to(
     graph: &Graph,
     expr: ExprId,
-    origins: &[Followed],
+    origins: &[FollowedReference],
     other: Node,
     left: &mut u32,
 ) -> bool {
@@ -292,8 +292,8 @@ fn leads_only_to(
     graph.count_visits(origins.len());
     let mut targets = origins
         .iter()
-        .filter(|Followed { expr: by, .. }| *by == expr)
-        .map(|Followed { target, .. }| *target)
+        .filter(|FollowedReference { expr: by, .. }| *by == expr)
+        .map(|FollowedReference { target, .. }| *target)
         .peekable();
     targets.peek().is_some()
         && targets.all(|target| {
@@ -350,7 +350,7 @@ fn unify_cyclic(
 ) -> CycleVerdict {
     if references::may_have_followed(graph, node, target) {
         let level = graph.node(node).level;
-        info.references = graph.push_reference(Reference {
+        info.references = graph.push_reference(ReferenceLink {
             target,
             at: node,
             expr: conjunct.expr,

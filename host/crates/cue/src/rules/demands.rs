@@ -8,7 +8,9 @@ use std::sync::Arc;
 use pravo_diag::Span;
 
 use super::{branches, closedness, equality};
-use crate::graph::{Check, Conjunct, Datum, Disjunct, Flags, Graph, Hosted, InfoId, Scalar};
+use crate::graph::{
+    Conjunct, Datum, Disjunct, Flags, Graph, Hosted, InfoId, Scalar, ValidatorCheck,
+};
 use crate::hosting::QuestionSet;
 use crate::intern::Label;
 use crate::program::{
@@ -138,7 +140,7 @@ pub(crate) fn of_validators(graph: &Graph, node: Node) -> Vec<Demand> {
         .flat_map(|state| &state.validators)
     {
         // Each variant has its own handles, so arguments that have some cannot be compared.
-        if let Check::Call(id, arguments) = &validator.check
+        if let ValidatorCheck::Call(id, arguments) = &validator.check
             && let Some((package, function)) = graph.code().function(*id).copied()
             && !arguments.iter().any(|one| matches!(one, Value::Handle(_)))
         {

@@ -10,12 +10,12 @@ use pravo_diag::Span;
 use crate::graph::{BottomId, DefaultMode, Flags, Graph, MAP_ENTRY, NO_NODE, TraceId};
 use crate::intern::Label;
 use crate::program::Expr;
-use crate::schedule::potential::{Key, Member, Outline, Potential};
+use crate::schedule::potential::{Member, MemberKey, PotentialOutline, PotentialValue};
 use crate::{Kinds, Map, Node, Set};
 
 /// A piece of code that was skipped.
 #[derive(Clone, Copy)]
-pub(crate) struct Cause {
+pub(crate) struct SkippedCode {
     pub node: Node,
     pub at: Span,
     pub trace: TraceId,
@@ -33,7 +33,7 @@ pub(crate) struct EffectId(usize);
 pub(crate) struct Effect {
     /// An index into [`Effects::causes`].
     pub cause: usize,
-    pub value: Potential,
+    pub value: PotentialValue,
     /// Whether it only applies to a member that something else adds.
     pub is_constraint: bool,
     /// Whether it only applies if a computed label happens to match.
@@ -42,11 +42,11 @@ pub(crate) struct Effect {
     only_overrides: bool,
     /// The effect on the enclosing value that this one is a member of, with its key there.
     member_of: Option<Member<EffectId>>,
-    expansion: Option<Arc<Expansion>>,
+    expansion: Option<Arc<EffectExpansion>>,
 }
 
-/// The [`Outline`] of an effect.
-pub(crate) struct Expansion {
+/// The [`PotentialOutline`] of an effect.
+pub(crate) struct EffectExpansion {
     pub kinds: Kinds,
     pub members: Vec<Member<EffectId>>,
     targets: Vec<Node>,
@@ -67,7 +67,7 @@ struct NodeEffects {
 /// All skipped code of an evaluation, and the nodes that it might have affected.
 #[derive(Default)]
 pub(crate) struct Effects {
-    pub causes: Vec<Cause>,
+    pub causes: Vec<SkippedCode>,
     /// Where the incomplete errors arose that a test for existence or a disjunction has swallowed.
     pub swallowed: Set<Span>,
     all: Vec<Effect>,
@@ -83,7 +83,7 @@ impl Effects {
         &self.all[id.0]
     }
 
-    pub fn cause_of(&self, id: EffectId) -> Cause {
+    pub fn cause_of(&self, id: EffectId) -> SkippedCode {
         self.causes[self.get(id).cause]
     }
 
@@ -99,7 +99,7 @@ impl Effects {
     pub fn path_of(&self, mut id: EffectId) -> Option<Vec<Label>> {
         let mut path = Vec::new();
         while let Some(member) = self.get(id).member_of {
-            let Key::Label(label) = member.key else {
+            let MemberKey::Label(label) = member.key else {
                 return None;
             };
             path.push(label);
@@ -111,7 +111,7 @@ impl Effects {
 
     /// Records skipped code, and the `values` that the node of its cause might have been unified
     /// with.
-    pub fn record(&mut self, graph: &mut Graph, cause: Cause, values: Vec<Potential>) {
+    pub fn record(&mut self, graph: &mut Graph, cause: SkippedCode, values: Vec<PotentialValue>) {
         self.causes.push(cause);
         for value in values {
             let effect = Effect {
@@ -223,7 +223,7 @@ impl Effects {
     /// Adds an effect to a node, unless the node has it already or it cannot change the value. Also
     /// passes on the effects of the nodes that its value refers to.
     fn add(&mut self, graph: &mut Graph, node: Node, mut id: EffectId) {
-        let is_type = matches!(self.get(id).value, Potential::Expr(expr, _) if matches!(graph.code().expr(expr), Expr::Kind(_)));
+        let is_type = matches!(self.get(id).value, PotentialValue::Expr(expr, _) if matches!(graph.code().expr(expr), Expr::Kind(_)));
         // A value of another kind could only cause an error.
         if is_type
             || !self
@@ -258,7 +258,7 @@ impl Effects {
         affected.effects.push(id);
         for member in &expansion.members {
             match member.key {
-                Key::Label(label) => affected
+                MemberKey::Label(label) => affected
                     .by_label
                     .entry(label)
                     .or_default()
@@ -278,13 +278,13 @@ impl Effects {
 
     /// Works out the kinds, members and references of an effect's value, and creates an effect for
     /// each member. The result is cached.
-    pub fn expand(&mut self, graph: &mut Graph, id: EffectId) -> Arc<Expansion> {
+    pub fn expand(&mut self, graph: &mut Graph, id: EffectId) -> Arc<EffectExpansion> {
         if let Some(known) = &self.get(id).expansion {
             return Arc::clone(known);
         }
 
         let effect = self.get(id).clone();
-        let outline = Outline::of(graph, &effect.value);
+        let outline = PotentialOutline::of(graph, &effect.value);
         let mut members = Vec::new();
         let mut data_keys = Vec::new();
         for Member {
@@ -293,7 +293,7 @@ impl Effects {
             value,
         } in outline.members
         {
-            if matches!(value, Potential::Data) {
+            if matches!(value, PotentialValue::Data) {
                 if data_keys.contains(&key) {
                     continue;
                 }
@@ -301,7 +301,7 @@ impl Effects {
             }
 
             let is_by_chance =
-                effect.is_by_chance || !is_constraint && !matches!(key, Key::Label(_));
+                effect.is_by_chance || !is_constraint && !matches!(key, MemberKey::Label(_));
             let is_constraint = is_constraint || effect.only_overrides;
             let member_effect = Effect {
                 value,
@@ -322,7 +322,7 @@ impl Effects {
             });
         }
 
-        let expansion = Arc::new(Expansion {
+        let expansion = Arc::new(EffectExpansion {
             kinds: outline.kinds,
             members,
             targets: outline.targets,

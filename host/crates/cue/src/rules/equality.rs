@@ -4,8 +4,8 @@ use std::hash::BuildHasher;
 
 use crate::Node;
 use crate::graph::{
-    BottomId, Bound, Check, Disjunct, FrameId, Graph, NodeState, Scalar, StructInfo, Validator,
-    versions,
+    BottomId, Bound, Disjunct, FrameId, Graph, NodeState, Scalar, StructInfo, Validator,
+    ValidatorCheck, versions,
 };
 use crate::intern::Label;
 use crate::program::{Declared, Element, Expr, ExprId, ListId, Presence, Slot, StructId};
@@ -70,7 +70,7 @@ pub(crate) fn same_constraints(graph: &Graph, a: Node, b: Node) -> bool {
     };
     let validator = |x: &Validator| {
         q.validators.iter().any(|y| match (&x.check, &y.check) {
-            (Check::Call(f, these), Check::Call(g, those)) => {
+            (ValidatorCheck::Call(f, these), ValidatorCheck::Call(g, those)) => {
                 graph.code().same_function(*f, *g) && these == those
                     || (x.expr, x.env) == (y.expr, y.env)
             }

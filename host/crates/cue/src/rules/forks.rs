@@ -4,7 +4,7 @@ use thin_vec::ThinVec;
 
 use super::branches::Branch;
 use crate::Node;
-use crate::graph::timeline::Subject;
+use crate::graph::timeline::TimelineSubject;
 use crate::graph::{
     ChosenBranch, Conjunct, Datum, DefaultMode, Flags, Forks, FrameId, Graph, versions,
 };
@@ -101,7 +101,7 @@ pub(crate) fn create(
         });
         graph.state_mut(fork).choices = own;
         versions::set_canonical(graph, fork, canonical);
-        graph.timeline.note(fork, Subject::Fork);
+        graph.timeline.note(fork, TimelineSubject::Fork);
         live.push(fork);
     }
 

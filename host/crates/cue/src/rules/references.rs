@@ -2,8 +2,8 @@
 
 use crate::Node;
 use crate::graph::{
-    Conjunct, CycleType, Flags, Followed, Graph, Hosted, InfoId, NO_NODE, ReferenceId, TraceId,
-    state,
+    Conjunct, CycleType, Flags, FollowedReference, Graph, Hosted, InfoId, NO_NODE, ReferenceId,
+    TraceId, state,
 };
 use crate::hosting::Tracer;
 use crate::program::ExprId;
@@ -38,7 +38,7 @@ pub(crate) fn is_passed(graph: &Graph, node: Node, reference: ExprId) -> bool {
 pub(crate) fn note_origin(graph: &mut Graph, node: Node, target: Node, conjunct: Conjunct) {
     // A reference is bare if it is the node's only conjunct, or the only conjunct of a bare
     // reference's target.
-    let leads = |origin: &Followed| {
+    let leads = |origin: &FollowedReference| {
         origin.bare && is_sole_conjunct(graph, graph.deref(origin.target), conjunct.expr)
     };
     let bare = graph.node(node).conjuncts.len() == 1
@@ -49,7 +49,7 @@ pub(crate) fn note_origin(graph: &mut Graph, node: Node, target: Node, conjunct:
 
     let expr = conjunct.expr;
     let origins = &mut graph.state_mut(node).origins;
-    let followed = Followed { target, bare, expr };
+    let followed = FollowedReference { target, bare, expr };
     let position = origins.len();
     if position < MAXIMUM_ORIGINS {
         state::push_lean(origins, followed);
@@ -70,7 +70,7 @@ pub(super) fn may_have_followed(graph: &Graph, node: Node, target: Node) -> bool
 pub(crate) fn is_pure_alias(graph: &Graph, node: Node, target: Node, reference: Conjunct) -> bool {
     let origins = graph.state(node).map_or(&[][..], |state| &state.origins);
     let mut at = node;
-    for Followed {
+    for FollowedReference {
         target: next, expr, ..
     } in origins
     {

@@ -6,7 +6,7 @@
 use smallvec::SmallVec;
 
 use crate::Node;
-use crate::graph::{Conjunct, CycleType, Flags, Graph, InfoId, Reference, ReferenceId};
+use crate::graph::{Conjunct, CycleType, Flags, Graph, InfoId, ReferenceId, ReferenceLink};
 use crate::program::Presence;
 
 /// A struct with a missing input at any depth, and a node that refers to that struct.
@@ -77,7 +77,7 @@ pub(crate) fn targets(graph: &Graph, node: Node) -> SmallVec<[Node; 4]> {
 }
 
 /// The references that a conjunct has come through, the last one first.
-pub(crate) fn references(graph: &Graph, info: InfoId) -> impl Iterator<Item = &Reference> {
+pub(crate) fn references(graph: &Graph, info: InfoId) -> impl Iterator<Item = &ReferenceLink> {
     let get = move |id| {
         if id == ReferenceId::NONE {
             None
@@ -89,7 +89,7 @@ pub(crate) fn references(graph: &Graph, info: InfoId) -> impl Iterator<Item = &R
 }
 
 /// The references to definitions that a conjunct has come through.
-fn definitions(graph: &Graph, info: InfoId) -> impl Iterator<Item = &Reference> {
+fn definitions(graph: &Graph, info: InfoId) -> impl Iterator<Item = &ReferenceLink> {
     references(graph, info).filter(|one| graph.is_definition(one.target))
 }
 

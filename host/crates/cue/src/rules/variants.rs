@@ -8,7 +8,7 @@ use pravo_diag::Span;
 use super::errors;
 use super::requirements::{references, targets};
 use crate::graph::{
-    BottomId, Conjunct, Flags, Graph, Hosted, InfoId, Reason, Reference, StructInfo, spans,
+    BottomId, Conjunct, Flags, Graph, Hosted, InfoId, Reason, ReferenceLink, StructInfo, spans,
 };
 use crate::intern::Label;
 use crate::program::{
@@ -28,7 +28,7 @@ pub(crate) struct TriedBranch<'g> {
 }
 
 /// The references that lead from the code of a branch to an expression.
-type Route<'g> = Vec<&'g Reference>;
+type Route<'g> = Vec<&'g ReferenceLink>;
 
 impl<'g> TriedBranch<'g> {
     /// The first mistake among the errors that have been found so far.

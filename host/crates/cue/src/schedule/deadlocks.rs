@@ -11,7 +11,7 @@
 use thin_vec::ThinVec;
 
 use super::state::Schedule;
-use super::wait_graph::{Extent, WaitGraph};
+use super::wait_graph::{WaitGraph, WaitGraphExtent};
 use super::{queue, sealing};
 use crate::graph::{Conjunct, Flags, Graph, NO_NODE, Task, Tasks, Wait, versions};
 use crate::hosting::Questions;
@@ -147,8 +147,13 @@ impl DeadlockSearch<'_> {
         }
 
         // A closer look at single tasks may show work that can go on, or a link that can be cut.
-        let waits = WaitGraph::new(self.graph, self.schedule, self.questions, Extent::Parts)
-            .of_waits(members.iter().copied().map(Wait::Settled));
+        let waits = WaitGraph::new(
+            self.graph,
+            self.schedule,
+            self.questions,
+            WaitGraphExtent::Parts,
+        )
+        .of_waits(members.iter().copied().map(Wait::Settled));
         let cycles = waits.cycles();
         let questions = Vec::from_iter(waits.open_questions());
         let mut runnable = waits.runnable;

@@ -72,5 +72,5 @@ pub(crate) use clocks::Clocks;
 pub(crate) use declarations::SEARCH_DEPTH;
 pub(crate) use risk::Risk;
 pub(crate) use state::Schedule;
-pub(crate) use wait_graph::{Extent, WaitGraph};
+pub(crate) use wait_graph::{WaitGraph, WaitGraphExtent};
 pub(crate) use weakest_links::Cycle;

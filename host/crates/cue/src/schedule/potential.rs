@@ -24,23 +24,23 @@ const COMPOSITE: Kinds = Kinds(Kinds::STRUCT.0 | Kinds::LIST.0);
 
 /// A value that is not evaluated.
 #[derive(Clone)]
-pub(crate) enum Potential {
-    Expr(ExprId, Scope),
+pub(crate) enum PotentialValue {
+    Expr(ExprId, PotentialScope),
     /// A struct with this one declaration.
-    Declaration(Declared, Scope),
+    Declaration(Declared, PotentialScope),
     Node(Node),
     /// Any data. It has no templates.
     Data,
     Anything,
 }
 
-impl Potential {
+impl PotentialValue {
     pub fn of(conjunct: Conjunct) -> Self {
-        Self::Expr(conjunct.expr, Scope::Frame(conjunct.env))
+        Self::Expr(conjunct.expr, PotentialScope::Frame(conjunct.env))
     }
 
     /// The body of a comprehension, after the clauses that are left.
-    pub fn body(value: ExprId, clauses: &[LoweredClause], scope: Scope) -> Self {
+    pub fn body(value: ExprId, clauses: &[LoweredClause], scope: PotentialScope) -> Self {
         let scope = clauses.iter().fold(scope, |scope, clause| match *clause {
             LoweredClause::For { source } => scope.with(Binding::MemberOf(source)),
             LoweredClause::Let(value) | LoweredClause::TryLet(value) => {
@@ -52,7 +52,7 @@ impl Potential {
     }
 
     /// The value of a field, pattern or element that is declared in `scope`.
-    pub fn slot(slot: Slot, scope: &Scope) -> Self {
+    pub fn slot(slot: Slot, scope: &PotentialScope) -> Self {
         let scope = scope.clone();
         Self::Expr(
             slot.value,
@@ -67,9 +67,9 @@ impl Potential {
 
 /// An environment whose innermost frames have not been created.
 #[derive(Clone)]
-pub(crate) enum Scope {
+pub(crate) enum PotentialScope {
     Frame(FrameId),
-    Inner(Binding, Arc<Scope>),
+    Inner(Binding, Arc<PotentialScope>),
 }
 
 /// What a frame that has not been created would bind.
@@ -81,7 +81,7 @@ pub(crate) enum Binding {
     Alias,
 }
 
-impl Scope {
+impl PotentialScope {
     fn with(self, binding: Binding) -> Self {
         Self::Inner(binding, Arc::new(self))
     }
@@ -98,14 +98,14 @@ impl Scope {
 
 /// The labels that a member may have.
 #[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Key {
+pub(crate) enum MemberKey {
     Label(Label),
     /// Those that a computed label or a pattern may stand for.
     Computed(ExprId),
     Index,
 }
 
-impl Key {
+impl MemberKey {
     pub const ANY_FIELD: Self = Self::Computed(ExprId::NONE);
 
     pub fn matches(self, graph: &Graph, label: Label) -> bool {
@@ -119,19 +119,19 @@ impl Key {
 
 /// A field, a pattern or an element.
 #[derive(Clone, Copy)]
-pub(crate) struct Member<T = Potential> {
-    pub key: Key,
+pub(crate) struct Member<T = PotentialValue> {
+    pub key: MemberKey,
     /// Whether it only applies to a member that something else adds.
     pub is_constraint: bool,
     pub value: T,
 }
 
-/// The top level of a [`Potential`].
-pub(crate) struct Outline {
+/// The top level of a [`PotentialValue`].
+pub(crate) struct PotentialOutline {
     pub kinds: Kinds,
     pub members: Vec<Member>,
     /// The arguments of calls, which their results may contain.
-    pub arguments: Vec<Potential>,
+    pub arguments: Vec<PotentialValue>,
     /// The incomplete nodes that it refers to. Skipped code may have added to those too.
     pub targets: Vec<Node>,
     /// Whether it may be a new instance of a hosted template, other than a function call.
@@ -142,19 +142,19 @@ pub(crate) struct Outline {
     pub is_opaque: bool,
 }
 
-impl Outline {
+impl PotentialOutline {
     /// Lists the kinds and the members that a value might have.
-    pub fn of(graph: &Graph, value: &Potential) -> Self {
+    pub fn of(graph: &Graph, value: &PotentialValue) -> Self {
         Self::search(graph, value, true)
     }
 
     /// Like [`Self::of`], but takes a loop variable or `table[key]` as anything, so that the cost
     /// does not grow with the data.
-    pub(super) fn of_code(graph: &Graph, value: &Potential) -> Self {
+    pub(super) fn of_code(graph: &Graph, value: &PotentialValue) -> Self {
         Self::search(graph, value, false)
     }
 
-    fn search(graph: &Graph, value: &Potential, lists_members: bool) -> Self {
+    fn search(graph: &Graph, value: &PotentialValue, lists_members: bool) -> Self {
         let mut search = OutlineSearch {
             graph,
             lists_members,
@@ -167,7 +167,7 @@ impl Outline {
         outline
     }
 
-    fn add_member(&mut self, key: Key, is_constraint: bool, value: Potential) {
+    fn add_member(&mut self, key: MemberKey, is_constraint: bool, value: PotentialValue) {
         self.members.push(Member {
             key,
             is_constraint,
@@ -176,14 +176,14 @@ impl Outline {
     }
 
     /// Notes that any field or element may exist, with `value` as its value.
-    fn add_any_members(&mut self, value: &Potential) {
+    fn add_any_members(&mut self, value: &PotentialValue) {
         self.has_data = true;
-        self.add_member(Key::ANY_FIELD, false, value.clone());
-        self.add_member(Key::Index, false, value.clone());
+        self.add_member(MemberKey::ANY_FIELD, false, value.clone());
+        self.add_member(MemberKey::Index, false, value.clone());
     }
 }
 
-/// The state of computing one [`Outline`].
+/// The state of computing one [`PotentialOutline`].
 struct OutlineSearch<'g> {
     graph: &'g Graph,
     /// Whether a loop variable or a computed index is resolved to every member that it may be.
@@ -195,8 +195,8 @@ struct OutlineSearch<'g> {
 }
 
 impl OutlineSearch<'_> {
-    fn outline(&mut self, value: &Potential) -> Outline {
-        let mut outline = Outline {
+    fn outline(&mut self, value: &PotentialValue) -> PotentialOutline {
+        let mut outline = PotentialOutline {
             kinds: Kinds::TOP,
             members: Vec::new(),
             arguments: Vec::new(),
@@ -222,22 +222,22 @@ impl OutlineSearch<'_> {
     }
 
     /// Adds a value to an outline, and returns the kinds that it may have.
-    fn add(&mut self, value: &Potential, out: &mut Outline) -> Kinds {
+    fn add(&mut self, value: &PotentialValue, out: &mut PotentialOutline) -> Kinds {
         let kinds = self.descend(|search| match value {
-            Potential::Expr(expr, scope) => Some(search.add_expr(*expr, scope, out)),
-            Potential::Declaration(declared, scope) => {
+            PotentialValue::Expr(expr, scope) => Some(search.add_expr(*expr, scope, out)),
+            PotentialValue::Declaration(declared, scope) => {
                 Some(search.add_declaration(declared, scope, out))
             }
-            Potential::Node(node) => Some(search.add_node(search.graph.deref(*node), out)),
-            Potential::Data => {
+            PotentialValue::Node(node) => Some(search.add_node(search.graph.deref(*node), out)),
+            PotentialValue::Data => {
                 out.add_any_members(value);
                 Some(Kinds::TOP)
             }
-            Potential::Anything => None,
+            PotentialValue::Anything => None,
         });
         kinds.flatten().unwrap_or_else(|| {
             if !std::mem::replace(&mut out.is_opaque, true) {
-                out.add_any_members(&Potential::Anything);
+                out.add_any_members(&PotentialValue::Anything);
             }
             Kinds::TOP
         })
@@ -246,8 +246,8 @@ impl OutlineSearch<'_> {
     /// Adds values that are alternatives, and returns the union of their kinds.
     fn add_either(
         &mut self,
-        values: impl IntoIterator<Item = Potential>,
-        out: &mut Outline,
+        values: impl IntoIterator<Item = PotentialValue>,
+        out: &mut PotentialOutline,
     ) -> Kinds {
         values
             .into_iter()
@@ -255,7 +255,11 @@ impl OutlineSearch<'_> {
     }
 
     /// Adds values that are unified, and returns the intersection of their kinds.
-    fn add_all(&mut self, values: impl IntoIterator<Item = Potential>, out: &mut Outline) -> Kinds {
+    fn add_all(
+        &mut self,
+        values: impl IntoIterator<Item = PotentialValue>,
+        out: &mut PotentialOutline,
+    ) -> Kinds {
         values
             .into_iter()
             .fold(Kinds::TOP, |kinds, value| kinds & self.add(&value, out))
@@ -263,7 +267,7 @@ impl OutlineSearch<'_> {
 
     /// Adds a node to an outline, and returns its kinds. A complete node contributes its fields,
     /// and a template, hidden or incomplete node its conjuncts.
-    fn add_node(&mut self, node: Node, out: &mut Outline) -> Kinds {
+    fn add_node(&mut self, node: Node, out: &mut PotentialOutline) -> Kinds {
         let graph = self.graph;
         let data = self.graph.node(node);
         if !data.kinds.intersects(COMPOSITE) {
@@ -274,7 +278,7 @@ impl OutlineSearch<'_> {
         if !is_template && graph.has(node, Flags::HOSTED)
             || owners::owner_of_field(graph, node).is_some()
         {
-            return data.kinds & self.add(&Potential::Data, out);
+            return data.kinds & self.add(&PotentialValue::Data, out);
         }
 
         let is_complete = data.phase == Phase::Settled
@@ -291,15 +295,15 @@ impl OutlineSearch<'_> {
                 .ancestors(node)
                 .any(|at| graph.node(at).label.is_hidden())
         {
-            return self.add_all(data.conjuncts.iter().copied().map(Potential::of), out);
+            return self.add_all(data.conjuncts.iter().copied().map(PotentialValue::of), out);
         }
 
         for arc in &data.arcs {
             let field = graph.node(*arc);
             out.add_member(
-                Key::Label(field.label),
+                MemberKey::Label(field.label),
                 field.presence != Presence::Member,
-                Potential::Node(*arc),
+                PotentialValue::Node(*arc),
             );
         }
         data.kinds
@@ -307,7 +311,7 @@ impl OutlineSearch<'_> {
 
     /// Adds what the comprehensions that still wait may give to a node. A comprehension that would
     /// reach the node only through a computed label is left out, because that label could be any.
-    fn add_pending(&mut self, node: Node, out: &mut Outline) {
+    fn add_pending(&mut self, node: Node, out: &mut PotentialOutline) {
         if self.unsealed.contains(&node) {
             return;
         }
@@ -315,7 +319,10 @@ impl OutlineSearch<'_> {
         sealing::any_blocker(self.graph, Wait::Sealed(node), |blocker| {
             if let Work::Task(Task::Comprehension { id, env, .. }) = blocker.work {
                 pending.push((
-                    Potential::Declaration(Declared::Comprehension(id.0), Scope::Frame(env)),
+                    PotentialValue::Declaration(
+                        Declared::Comprehension(id.0),
+                        PotentialScope::Frame(env),
+                    ),
                     blocker.path,
                 ));
             }
@@ -327,7 +334,7 @@ impl OutlineSearch<'_> {
             for label in path {
                 let members = values.iter().flat_map(|value| self.outline(value).members);
                 values = members
-                    .filter(|member| member.key == Key::Label(label))
+                    .filter(|member| member.key == MemberKey::Label(label))
                     .map(|member| member.value)
                     .collect();
             }
@@ -337,9 +344,14 @@ impl OutlineSearch<'_> {
     }
 
     /// Adds an expression to an outline, and returns the kinds that it may have.
-    fn add_expr(&mut self, expr: ExprId, scope: &Scope, out: &mut Outline) -> Kinds {
+    fn add_expr(
+        &mut self,
+        expr: ExprId,
+        scope: &PotentialScope,
+        out: &mut PotentialOutline,
+    ) -> Kinds {
         let code = self.graph.code();
-        let here = |expr| Potential::Expr(expr, scope.clone());
+        let here = |expr| PotentialValue::Expr(expr, scope.clone());
         match (expr.term(), code.expr(expr)) {
             (Term::Datum(_), _) => self.add_datum(expr, scope, out),
             (Term::File(literal), _) => self.add_struct(literal, scope, out),
@@ -352,7 +364,7 @@ impl OutlineSearch<'_> {
             (_, Expr::Open(inner)) => self.add(&here(inner), out),
             (_, Expr::Slice(operands)) => {
                 for value in self.members(&here(code.operand(operands, 0)), None) {
-                    out.add_member(Key::Index, false, value);
+                    out.add_member(MemberKey::Index, false, value);
                 }
                 Kinds::LIST | Kinds::STRING | Kinds::BYTES
             }
@@ -373,29 +385,41 @@ impl OutlineSearch<'_> {
         }
     }
 
-    fn add_datum(&mut self, expr: ExprId, scope: &Scope, out: &mut Outline) -> Kinds {
+    fn add_datum(
+        &mut self,
+        expr: ExprId,
+        scope: &PotentialScope,
+        out: &mut PotentialOutline,
+    ) -> Kinds {
         match self.graph.datum_of(expr) {
-            Some(Datum::Node(node)) => self.add(&Potential::Node(*node), out),
+            Some(Datum::Node(node)) => self.add(&PotentialValue::Node(*node), out),
             Some(Datum::Scalar(scalar)) => self.graph.scalars.kind(*scalar),
-            Some(Datum::Value(value)) => value.kinds() & self.add(&Potential::Data, out),
+            Some(Datum::Value(value)) => value.kinds() & self.add(&PotentialValue::Data, out),
             Some(Datum::List(elements)) => {
                 for element in elements.iter() {
-                    out.add_member(Key::Index, false, Potential::Node(*element));
+                    out.add_member(MemberKey::Index, false, PotentialValue::Node(*element));
                 }
                 Kinds::LIST
             }
             Some(Datum::Or(_, branches)) => self.add_either(
                 branches
                     .iter()
-                    .map(|branch| Potential::Expr(*branch, scope.clone())),
+                    .map(|branch| PotentialValue::Expr(*branch, scope.clone())),
                 out,
             ),
-            Some(Datum::Unknown(_) | Datum::Bottom(_)) | None => self.add(&Potential::Data, out),
+            Some(Datum::Unknown(_) | Datum::Bottom(_)) | None => {
+                self.add(&PotentialValue::Data, out)
+            }
         }
     }
 
     /// Adds the declarations of a struct literal, and returns the kinds that it may have.
-    fn add_struct(&mut self, id: StructId, scope: &Scope, out: &mut Outline) -> Kinds {
+    fn add_struct(
+        &mut self,
+        id: StructId,
+        scope: &PotentialScope,
+        out: &mut PotentialOutline,
+    ) -> Kinds {
         let Some(literal) = self.graph.code().struct_literal(id) else {
             return Kinds::TOP;
         };
@@ -404,7 +428,7 @@ impl OutlineSearch<'_> {
                 &**self.graph.scalars.texts.get(kind),
                 "function" | "unknown"
             ) {
-                return self.add(&Potential::Data, out);
+                return self.add(&PotentialValue::Data, out);
             }
             out.is_hosted = true;
         }
@@ -423,9 +447,14 @@ impl OutlineSearch<'_> {
 
     /// Adds one declaration of a struct literal, and returns the kinds that it leaves to the
     /// struct.
-    fn add_declaration(&mut self, declared: &Declared, scope: &Scope, out: &mut Outline) -> Kinds {
+    fn add_declaration(
+        &mut self,
+        declared: &Declared,
+        scope: &PotentialScope,
+        out: &mut PotentialOutline,
+    ) -> Kinds {
         let (key, presence, slot) = match declared {
-            Declared::Field(field) => (Key::Label(field.label), field.presence, field.slot),
+            Declared::Field(field) => (MemberKey::Label(field.label), field.presence, field.slot),
             Declared::Dynamic {
                 label,
                 presence,
@@ -434,16 +463,16 @@ impl OutlineSearch<'_> {
             } => {
                 let known = self.label(*label, scope);
                 (
-                    known.map_or(Key::Computed(*label), Key::Label),
+                    known.map_or(MemberKey::Computed(*label), MemberKey::Label),
                     *presence,
                     *slot,
                 )
             }
             Declared::Pattern { pattern, slot } => {
-                (Key::Computed(*pattern), Presence::Optional, *slot)
+                (MemberKey::Computed(*pattern), Presence::Optional, *slot)
             }
             Declared::Embedding(value) => {
-                return self.add(&Potential::Expr(*value, scope.clone()), out);
+                return self.add(&PotentialValue::Expr(*value, scope.clone()), out);
             }
             Declared::Comprehension(id) => {
                 self.add_either(self.bodies(*id, scope), out);
@@ -453,38 +482,43 @@ impl OutlineSearch<'_> {
         out.add_member(
             key,
             presence != Presence::Member,
-            Potential::slot(slot, scope),
+            PotentialValue::slot(slot, scope),
         );
         match key {
-            Key::Label(label) if !label.is_regular() => Kinds::TOP,
+            MemberKey::Label(label) if !label.is_regular() => Kinds::TOP,
             _ if presence == Presence::Optional => Kinds::TOP,
             _ => Kinds::STRUCT,
         }
     }
 
     /// The `else`, if there is one, and the body of a comprehension.
-    fn bodies(&self, id: u32, scope: &Scope) -> Vec<Potential> {
+    fn bodies(&self, id: u32, scope: &PotentialScope) -> Vec<PotentialValue> {
         let Some(comprehension) = self.graph.code().comprehension(ComprehensionId(id)) else {
             return Vec::new();
         };
-        let body = Potential::body(comprehension.value, &comprehension.clauses, scope.clone());
+        let body = PotentialValue::body(comprehension.value, &comprehension.clauses, scope.clone());
         let fallback = comprehension
             .fallback
-            .map(|value| Potential::Expr(value, scope.clone()));
+            .map(|value| PotentialValue::Expr(value, scope.clone()));
         fallback.into_iter().chain([body]).collect()
     }
 
-    fn add_list(&mut self, list: ListId, scope: &Scope, out: &mut Outline) -> Kinds {
+    fn add_list(
+        &mut self,
+        list: ListId,
+        scope: &PotentialScope,
+        out: &mut PotentialOutline,
+    ) -> Kinds {
         for element in self.graph.code().list(list).into_iter().flatten() {
             let values = match *element {
-                Element::Value(slot) => vec![Potential::slot(slot, scope)],
+                Element::Value(slot) => vec![PotentialValue::slot(slot, scope)],
                 Element::Comprehension(id) => self.bodies(id, scope),
                 Element::Rest(rest) => {
-                    Vec::from_iter(rest.map(|rest| Potential::Expr(rest, scope.clone())))
+                    Vec::from_iter(rest.map(|rest| PotentialValue::Expr(rest, scope.clone())))
                 }
             };
             for value in values {
-                out.add_member(Key::Index, matches!(element, Element::Rest(_)), value);
+                out.add_member(MemberKey::Index, matches!(element, Element::Rest(_)), value);
             }
         }
         Kinds::LIST
@@ -496,12 +530,12 @@ impl OutlineSearch<'_> {
         &mut self,
         call: ExprId,
         operands: Operands,
-        scope: &Scope,
-        out: &mut Outline,
+        scope: &PotentialScope,
+        out: &mut PotentialOutline,
     ) -> Kinds {
         let code = self.graph.code();
         let arguments = code.operand_ids(operands).skip(1);
-        let arguments = arguments.map(|argument| Potential::Expr(argument, scope.clone()));
+        let arguments = arguments.map(|argument| PotentialValue::Expr(argument, scope.clone()));
         let function = match code.expr(code.callee(operands)) {
             Expr::Core(Core::Close | Core::CloseAll) => return self.add_all(arguments, out),
             Expr::Core(Core::And | Core::Or) => {
@@ -525,27 +559,27 @@ impl OutlineSearch<'_> {
             }
         }
         // The call stands for each part of its result too.
-        out.add_any_members(&Potential::Expr(call, scope.clone()));
+        out.add_any_members(&PotentialValue::Expr(call, scope.clone()));
         Kinds::TOP
     }
 
     /// The label or index that an expression is known to give.
-    fn label(&mut self, expr: ExprId, scope: &Scope) -> Option<Label> {
+    fn label(&mut self, expr: ExprId, scope: &PotentialScope) -> Option<Label> {
         let graph = self.graph;
         let scalar = match self
-            .resolve(&Potential::Expr(expr, scope.clone()))
+            .resolve(&PotentialValue::Expr(expr, scope.clone()))
             .as_slice()
         {
-            [Potential::Node(node)] => {
+            [PotentialValue::Node(node)] => {
                 let data = graph.node(graph.deref(*node));
                 let mut conjuncts = data.conjuncts.iter();
                 data.scalar
                     .or_else(|| conjuncts.find_map(|conjunct| graph.scalar_of(conjunct.expr)))
             }
-            [Potential::Expr(expr, scope)] => match graph.code().expr(*expr) {
+            [PotentialValue::Expr(expr, scope)] => match graph.code().expr(*expr) {
                 Expr::FrameLabel { up } => match scope.up(graph, up) {
-                    Scope::Frame(frame) => graph.frame_label(frame, 0),
-                    Scope::Inner(..) => None,
+                    PotentialScope::Frame(frame) => graph.frame_label(frame, 0),
+                    PotentialScope::Inner(..) => None,
                 },
                 other => Scalar::literal(other),
             },
@@ -559,45 +593,45 @@ impl OutlineSearch<'_> {
     }
 
     /// What a reference may refer to. Any other value is returned as it is.
-    fn resolve(&mut self, value: &Potential) -> Vec<Potential> {
-        let Potential::Expr(expr, scope) = value else {
+    fn resolve(&mut self, value: &PotentialValue) -> Vec<PotentialValue> {
+        let PotentialValue::Expr(expr, scope) = value else {
             return vec![value.clone()];
         };
         self.descend(|search| search.targets(*expr, scope))
             .filter(|targets| !targets.is_empty())
-            .unwrap_or_else(|| vec![Potential::Anything])
+            .unwrap_or_else(|| vec![PotentialValue::Anything])
     }
 
     /// The values that a reference may stand for, or nothing if that cannot be told. Any other
     /// expression is returned as it is.
-    fn targets(&mut self, expr: ExprId, scope: &Scope) -> Vec<Potential> {
+    fn targets(&mut self, expr: ExprId, scope: &PotentialScope) -> Vec<PotentialValue> {
         let graph = self.graph;
         let code = self.graph.code();
-        let here = |expr| Potential::Expr(expr, scope.clone());
+        let here = |expr| PotentialValue::Expr(expr, scope.clone());
         match code.expr(expr) {
             Expr::Field { up, label } => match scope.up(graph, up) {
-                Scope::Frame(frame) => {
-                    self.members(&Potential::Node(graph.frame(frame).node), Some(label))
+                PotentialScope::Frame(frame) => {
+                    self.members(&PotentialValue::Node(graph.frame(frame).node), Some(label))
                 }
-                inner @ Scope::Inner(Binding::Struct(literal), _) => {
+                inner @ PotentialScope::Inner(Binding::Struct(literal), _) => {
                     self.sibling(literal, label, &inner)
                 }
-                Scope::Inner(..) => Vec::new(),
+                PotentialScope::Inner(..) => Vec::new(),
             },
             Expr::This { up } => match scope.up(graph, up) {
-                Scope::Frame(frame) => vec![Potential::Node(graph.frame(frame).node)],
-                Scope::Inner(Binding::Value(value), outer) => {
-                    vec![Potential::Expr(value, (*outer).clone())]
+                PotentialScope::Frame(frame) => vec![PotentialValue::Node(graph.frame(frame).node)],
+                PotentialScope::Inner(Binding::Value(value), outer) => {
+                    vec![PotentialValue::Expr(value, (*outer).clone())]
                 }
-                Scope::Inner(Binding::MemberOf(source), outer) => {
-                    self.members(&Potential::Expr(source, (*outer).clone()), None)
+                PotentialScope::Inner(Binding::MemberOf(source), outer) => {
+                    self.members(&PotentialValue::Expr(source, (*outer).clone()), None)
                 }
-                Scope::Inner(Binding::Struct(_) | Binding::Alias, _) => Vec::new(),
+                PotentialScope::Inner(Binding::Struct(_) | Binding::Alias, _) => Vec::new(),
             },
             Expr::Let { up, id } => {
                 let binding = code.binding(LetId(id));
                 Vec::from_iter(
-                    binding.map(|binding| Potential::Expr(binding.value, scope.up(graph, up))),
+                    binding.map(|binding| PotentialValue::Expr(binding.value, scope.up(graph, up))),
                 )
             }
             Expr::Import(index) => {
@@ -607,7 +641,7 @@ impl OutlineSearch<'_> {
                 let package = graph.program().packages.get(*package as usize);
                 let files = package.into_iter().flat_map(|package| &package.files);
                 files
-                    .map(|file| Potential::of(Conjunct::bare(ExprId::file(StructId(*file)))))
+                    .map(|file| PotentialValue::of(Conjunct::bare(ExprId::file(StructId(*file)))))
                     .collect()
             }
             Expr::Select { base, label } => self.members(&here(base), Some(label)),
@@ -622,20 +656,25 @@ impl OutlineSearch<'_> {
 
     /// The possible values of the field `label` of a literal that is not evaluated. Whatever the
     /// literal is unified with can add to the field.
-    fn sibling(&self, literal: StructId, label: Label, scope: &Scope) -> Vec<Potential> {
+    fn sibling(
+        &self,
+        literal: StructId,
+        label: Label,
+        scope: &PotentialScope,
+    ) -> Vec<PotentialValue> {
         let code = self.graph.code();
         let mut values = Vec::new();
         for declared in code.declarations(literal) {
             match declared {
                 Declared::Field(field) if field.label != label => {}
                 Declared::Field(field) if code.is_top(field.slot.value) => {
-                    values.push(Potential::Anything)
+                    values.push(PotentialValue::Anything)
                 }
                 Declared::Field(field) => {
-                    values.push(Potential::slot(field.slot, scope));
+                    values.push(PotentialValue::slot(field.slot, scope));
                     let is_composite = code.possible_kinds(field.slot.value).intersects(COMPOSITE);
                     values.extend(
-                        (is_composite && !label.is_definition()).then_some(Potential::Data),
+                        (is_composite && !label.is_definition()).then_some(PotentialValue::Data),
                     );
                 }
                 _ => {}
@@ -646,20 +685,20 @@ impl OutlineSearch<'_> {
 
     /// The possible values of the member of `whole` with a label. Without a label, those of all its
     /// regular fields and elements.
-    fn members(&mut self, whole: &Potential, label: Option<Label>) -> Vec<Potential> {
+    fn members(&mut self, whole: &PotentialValue, label: Option<Label>) -> Vec<PotentialValue> {
         if label.is_none() && !self.lists_members {
-            return vec![Potential::Anything];
+            return vec![PotentialValue::Anything];
         }
         let graph = self.graph;
         let mut found = Vec::new();
         for whole in self.resolve(whole) {
-            if let (Potential::Node(node), Some(label)) = (&whole, label)
+            if let (PotentialValue::Node(node), Some(label)) = (&whole, label)
                 && graph
                     .state(graph.deref(*node))
                     .is_none_or(|state| state.disjuncts.is_empty())
                 && let Some(arc) = graph.find_arc(graph.deref(*node), label)
             {
-                found.push(Potential::Node(arc));
+                found.push(PotentialValue::Node(arc));
                 continue;
             }
             let outline = self.outline(&whole);
@@ -667,9 +706,9 @@ impl OutlineSearch<'_> {
                 .members
                 .into_iter()
                 .filter(|member| match (label, member.key) {
-                    (Some(label), Key::ANY_FIELD) => label.is_regular() || outline.is_opaque,
+                    (Some(label), MemberKey::ANY_FIELD) => label.is_regular() || outline.is_opaque,
                     (Some(label), key) => key.matches(graph, label),
-                    (None, Key::Label(label)) => label.is_regular() || label.is_index(),
+                    (None, MemberKey::Label(label)) => label.is_regular() || label.is_index(),
                     (None, _) => true,
                 });
             found.extend(members.map(|member| member.value));

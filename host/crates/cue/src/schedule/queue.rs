@@ -2,7 +2,7 @@
 
 use super::sealing;
 use super::state::Schedule;
-use crate::graph::{Flags, Graph, Phase, Skipped, Wait};
+use crate::graph::{Flags, Graph, Phase, SkippedFields, Wait};
 use crate::hosting::{Questions, Tracer, attributes};
 use crate::{Node, Set};
 
@@ -42,7 +42,7 @@ impl Schedule {
         }
         // A host may answer differently for a copy.
         let skipped = if tracer.is_active() {
-            Skipped::Nothing
+            SkippedFields::Nothing
         } else {
             graph.skip_copy(node)
         };

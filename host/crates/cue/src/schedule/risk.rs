@@ -1,6 +1,6 @@
 //! How likely it is that a reader goes wrong if it stops waiting.
 
-use super::potential::{Key, Outline, Potential, Scope};
+use super::potential::{MemberKey, PotentialOutline, PotentialScope, PotentialValue};
 use super::sealing::{Blocker, Work};
 use crate::graph::{FrameId, Graph, Task, Wait};
 use crate::hosting::attributes;
@@ -77,8 +77,8 @@ pub(super) fn of(graph: &Graph, wait: Wait, blocker: &Blocker) -> Risk {
                 .state(*holder)
                 .into_iter()
                 .flat_map(|own| &own.disjunctions);
-            let declares =
-                all.any(|one| closest_match(graph, &Potential::of(*one), path, need).is_some());
+            let declares = all
+                .any(|one| closest_match(graph, &PotentialValue::of(*one), path, need).is_some());
             return if declares {
                 Risk::Certain
             } else {
@@ -122,23 +122,23 @@ pub(super) fn of(graph: &Graph, wait: Wait, blocker: &Blocker) -> Risk {
 }
 
 /// What a task may add to its node.
-fn output(graph: &Graph, node: Node, task: Task) -> Potential {
+fn output(graph: &Graph, node: Node, task: Task) -> PotentialValue {
     // In an index, one task stands for all that run its code, so its variables must not count.
-    let scope = Scope::Frame(if graph.stands_for_others(node, task) {
+    let scope = PotentialScope::Frame(if graph.stands_for_others(node, task) {
         FrameId::NONE
     } else {
         task.env()
     });
     let declared = match task {
         Task::Conjunct(conjunct) | Task::List(conjunct) => {
-            return Potential::Expr(conjunct.expr, scope);
+            return PotentialValue::Expr(conjunct.expr, scope);
         }
         Task::Comprehension { id, .. } => Some(Declared::Comprehension(id.0)),
         Task::Pattern { pattern, slot, .. } => Some(Declared::Pattern { pattern, slot }),
         Task::Dynamic { literal, index, .. } => graph.code().declaration(literal, index).cloned(),
     };
-    declared.map_or(Potential::Anything, |declared| {
-        Potential::Declaration(declared, scope)
+    declared.map_or(PotentialValue::Anything, |declared| {
+        PotentialValue::Declaration(declared, scope)
     })
 }
 
@@ -146,11 +146,11 @@ fn output(graph: &Graph, node: Node, task: Task) -> Potential {
 /// change what the reader needs there.
 fn closest_match(
     graph: &Graph,
-    value: &Potential,
+    value: &PotentialValue,
     path: &[Label],
     need: ReaderNeed,
 ) -> Option<PathMatch> {
-    let outline = Outline::of_code(graph, value);
+    let outline = PotentialOutline::of_code(graph, value);
     let Some((first, rest)) = path.split_first() else {
         let is_named = match need {
             ReaderNeed::Members(node) => adds_members(graph, &outline, node)?,
@@ -165,7 +165,7 @@ fn closest_match(
     let matches = outline.members.iter().filter_map(|member| {
         if !member.key.matches(graph, *first) {
             let is_exempt =
-                matches!(member.key, Key::Label(label) if graph.exempt_fields.contains(&label));
+                matches!(member.key, MemberKey::Label(label) if graph.exempt_fields.contains(&label));
             let may_hide = outline.is_opaque || is_exempt && !member.is_constraint;
             return may_hide.then(PathMatch::default);
         }
@@ -175,7 +175,7 @@ fn closest_match(
         let below = stacker::maybe_grow(64 * 1024, 1024 * 1024, || {
             closest_match(graph, &member.value, rest, need)
         })?;
-        let is_spelled = matches!(member.key, Key::Label(_));
+        let is_spelled = matches!(member.key, MemberKey::Label(_));
         Some(PathMatch {
             prefix: if is_spelled { below.prefix + 1 } else { 0 },
             is_named: below.is_named && (is_spelled || !rest.is_empty()),
@@ -186,15 +186,16 @@ fn closest_match(
 
 /// `None` if `value` cannot give the struct or list `node` more members. Otherwise, whether it
 /// names a new member by a fixed label.
-fn adds_members(graph: &Graph, value: &Outline, node: Node) -> Option<bool> {
+fn adds_members(graph: &Graph, value: &PotentialOutline, node: Node) -> Option<bool> {
     let is_list = graph.kinds(node) == Kinds::LIST;
     let members = value.members.iter().filter(|member| !member.is_constraint);
     let new = members.filter(|member| match member.key {
         _ if is_list => graph.is_open_list(node) && value.kinds.intersects(Kinds::LIST),
-        Key::Label(label) => graph
+        MemberKey::Label(label) => graph
             .field(node, label)
             .is_none_or(|field| attributes::is_only_declared(graph, field)),
-        Key::Computed(_) | Key::Index => true,
+        MemberKey::Computed(_) | MemberKey::Index => true,
     });
-    new.map(|member| matches!(member.key, Key::Label(_))).max()
+    new.map(|member| matches!(member.key, MemberKey::Label(_)))
+        .max()
 }

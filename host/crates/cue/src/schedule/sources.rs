@@ -31,7 +31,7 @@ struct DependencySearch<'s> {
     found: Map<DependencyVertex, SetId>,
 }
 
-/// See [`Start::sources`](crate::graph::timeline::Start::sources).
+/// See [`TimelineStart::sources`](crate::graph::timeline::TimelineStart::sources).
 pub(crate) fn of_questions(graph: &Graph, tracer: &Tracer, questions: &Questions) -> Vec<SetId> {
     let owners = || {
         questions

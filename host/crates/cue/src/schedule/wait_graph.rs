@@ -42,7 +42,7 @@ pub(super) enum WaitEdge {
 
 /// How much of the graph is built.
 #[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Extent {
+pub(crate) enum WaitGraphExtent {
     /// Of many tasks that run the same code, only the middle one is followed. About half of them
     /// are done when that one is, so whatever needs them all looks again a logarithmic number of
     /// times.
@@ -60,7 +60,7 @@ pub(crate) struct WaitGraph<'e> {
     pub(super) graph: &'e Graph,
     pub(super) schedule: &'e Schedule,
     questions: &'e Questions,
-    extent: Extent,
+    extent: WaitGraphExtent,
     /// The node on the call stack whose tasks have all had their turn.
     stalled: Option<Node>,
     /// The vertices, in the order in which they were found.
@@ -68,7 +68,8 @@ pub(crate) struct WaitGraph<'e> {
     known: Set<WaitVertex>,
     /// How many vertices have had their edges added.
     explored: usize,
-    /// The edges, which are stored only for [`Extent::Parts`]. Those from one vertex are adjacent.
+    /// The edges, which are stored only for [`WaitGraphExtent::Parts`]. Those from one vertex are
+    /// adjacent.
     pub(super) edges: Vec<(WaitVertex, WaitVertex, WaitEdge)>,
     /// The nodes that can go on by themselves, each with the wait that has ended.
     pub runnable: Vec<(Node, Option<Wait>)>,
@@ -79,7 +80,7 @@ impl<'e> WaitGraph<'e> {
         graph: &'e Graph,
         schedule: &'e Schedule,
         questions: &'e Questions,
-        extent: Extent,
+        extent: WaitGraphExtent,
     ) -> Self {
         Self {
             graph,
@@ -153,7 +154,7 @@ impl<'e> WaitGraph<'e> {
     fn connect(&mut self, from: WaitVertex, to: Option<WaitVertex>, edge: WaitEdge) -> bool {
         let Some(to) = to else { return false };
         self.add(to);
-        if self.extent == Extent::Parts {
+        if self.extent == WaitGraphExtent::Parts {
             self.edges.push((from, to, edge));
         }
         true
@@ -205,7 +206,7 @@ impl<'e> WaitGraph<'e> {
     /// Adds the edges for one wait of a reader. Returns whether it still waits.
     fn add_wait(&mut self, from: WaitVertex, reader: Reader, wait: Wait) -> bool {
         let target = self.awaited_by(reader, wait);
-        if self.extent != Extent::Parts || target.is_none() {
+        if self.extent != WaitGraphExtent::Parts || target.is_none() {
             return self.connect(from, target, WaitEdge::Needs);
         }
         let finality = &self.graph.finality;
@@ -252,7 +253,10 @@ impl<'e> WaitGraph<'e> {
             self.is_running(node).then_some(WaitVertex::Running),
             WaitEdge::Needs,
         );
-        if self.extent != Extent::Parts || tasks.is_empty() || graph.sole_question(node).is_some() {
+        if self.extent != WaitGraphExtent::Parts
+            || tasks.is_empty()
+            || graph.sole_question(node).is_some()
+        {
             for wait in waits {
                 is_waiting |= self.add_wait(from, (node, None), *wait);
             }
@@ -272,7 +276,7 @@ impl<'e> WaitGraph<'e> {
             self.add_runnable(from, node);
         }
         // A struct needs its seal after its tasks. Nothing may be assumed about it before that.
-        if self.extent == Extent::Parts && !tasks.is_empty() && graph.has_structure(node) {
+        if self.extent == WaitGraphExtent::Parts && !tasks.is_empty() && graph.has_structure(node) {
             self.add_seal(from, node);
         }
     }
@@ -320,7 +324,7 @@ impl<'e> WaitGraph<'e> {
         }
         let all = self.graph.tasks_running(node, code);
         let followed = match self.extent {
-            Extent::Sample if all.len() > FEW => &all[all.len() / 2..][..1],
+            WaitGraphExtent::Sample if all.len() > FEW => &all[all.len() / 2..][..1],
             _ => &all[..],
         };
         for &task in followed {

@@ -27,7 +27,7 @@ const MOST_BLOCKERS: usize = 8;
 /// A node, and one of its waits.
 type Waiter = (Node, Wait);
 
-/// See [`Start::wakes`](crate::graph::timeline::Start::wakes).
+/// See [`TimelineStart::wakes`](crate::graph::timeline::TimelineStart::wakes).
 pub(crate) fn predict(graph: &Graph, questions: &Questions) -> Map<(Node, Task), Wake> {
     let mut by_owner: BTreeMap<Node, Vec<QuestionId>> = BTreeMap::new();
     for (id, question) in questions.iter() {

@@ -8,8 +8,8 @@ use crate::hosting::{QuestionSet, attributes};
 use crate::inspect::gaps::{self, Gap, Holds};
 use crate::intern::Label;
 use crate::program::Declared;
-use crate::schedule::Extent;
-use crate::schedule::potential::{Key, Outline, Potential, Scope};
+use crate::schedule::WaitGraphExtent;
+use crate::schedule::potential::{MemberKey, PotentialOutline, PotentialScope, PotentialValue};
 use crate::{Node, QuestionId};
 
 /// Identifies a [`Failure`].
@@ -82,7 +82,7 @@ impl Session {
     pub fn pending_declarations(&self, node: Node, label: Label) -> Vec<(Span, Vec<QuestionId>)> {
         let questions = |wait| {
             self.eval
-                .wait_graph(Extent::Tasks)
+                .wait_graph(WaitGraphExtent::Tasks)
                 .of_waits([wait])
                 .open_questions()
                 .collect()
@@ -99,11 +99,14 @@ impl Session {
             let Task::Comprehension { id, env, .. } = *task else {
                 return None;
             };
-            let value = Potential::Declaration(Declared::Comprehension(id.0), Scope::Frame(env));
-            Outline::of(graph, &value)
+            let value = PotentialValue::Declaration(
+                Declared::Comprehension(id.0),
+                PotentialScope::Frame(env),
+            );
+            PotentialOutline::of(graph, &value)
                 .members
                 .iter()
-                .find(|member| member.key == Key::Label(label))?;
+                .find(|member| member.key == MemberKey::Label(label))?;
             Some((
                 graph.code().comprehension(id)?.span,
                 graph.finality.wait_of(node, *task)?,
@@ -122,7 +125,7 @@ impl Session {
         self.eval.start_timeline();
         let mut waits = self
             .eval
-            .wait_graph(Extent::Parts)
+            .wait_graph(WaitGraphExtent::Parts)
             .of_waits(self.open_questions().into_iter().map(Wait::Answer));
         waits.add_needs(|question| self.waits_in(needs(self, question)));
         let nodes = waits.nodes().collect();
@@ -136,7 +139,7 @@ impl Session {
         let open = self.open_questions();
         let mut waits = self
             .eval
-            .wait_graph(Extent::Parts)
+            .wait_graph(WaitGraphExtent::Parts)
             .of_waits(open.first().copied().map(Wait::Answer));
         waits.add_needs(|question| match (open.first(), label) {
             (Some(first), _) if *first != question => vec![Wait::Answer(*first)],
@@ -185,7 +188,7 @@ impl Session {
     pub fn may_hold_field(&self, gap: &Gap, label: Label) -> Holds {
         gap.search(&self.eval.graph, |outline| {
             let mut members = outline.members.iter();
-            members.any(|member| member.key == Key::Label(label) && !member.is_constraint)
+            members.any(|member| member.key == MemberKey::Label(label) && !member.is_constraint)
         })
     }
 

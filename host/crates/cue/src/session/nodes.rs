@@ -3,7 +3,7 @@
 use pravo_diag::Span;
 
 use super::control::Session;
-use crate::graph::{Flags, Followed, NO_NODE, Reason, paths, spans};
+use crate::graph::{Flags, FollowedReference, NO_NODE, Reason, paths, spans};
 use crate::inspect::{FieldArc, fields};
 use crate::intern::{Label, LabelKind};
 use crate::limits::LimitExceeded;
@@ -55,7 +55,7 @@ impl Session {
                 stack.extend(
                     origins
                         .iter()
-                        .map(|Followed { target, .. }| self.eval.graph.deref(*target)),
+                        .map(|FollowedReference { target, .. }| self.eval.graph.deref(*target)),
                 );
             }
         }

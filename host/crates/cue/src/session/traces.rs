@@ -3,7 +3,7 @@
 use pravo_diag::Span;
 
 use super::control::Session;
-use crate::graph::{Followed, TraceId, spans};
+use crate::graph::{FollowedReference, TraceId, spans};
 use crate::hosting::{NodeSet, QuestionSet, Trace};
 use crate::program::Presence;
 use crate::rules::{references, undecided};
@@ -103,7 +103,7 @@ impl Session {
             state
                 .origins
                 .iter()
-                .map(|Followed { target, bare, expr }| Origin {
+                .map(|FollowedReference { target, bare, expr }| Origin {
                     target: self.eval.graph.deref(*target),
                     bare: *bare,
                     at: spans::of_expr(&self.eval.graph, *expr),
@@ -122,7 +122,7 @@ impl Session {
         let followed = graph
             .state(graph.deref(node))
             .map_or(&[][..], |state| &state.origins);
-        for (origin, Followed { expr, .. }) in origins.iter_mut().zip(followed) {
+        for (origin, FollowedReference { expr, .. }) in origins.iter_mut().zip(followed) {
             origin.bare |= holders
                 .iter()
                 .any(|holder| references::is_passed(graph, *holder, *expr));
