@@ -26,7 +26,8 @@ impl Network {
     /// The subnet with this number, among those whose prefixes are `new_bits` longer.
     pub fn subnet(self, new_bits: &BigInt, number: &BigInt) -> Result<Self, Failure> {
         let new_bits = self.check_new_bits(new_bits)?;
-        let (length, last) = (self.length + new_bits, ones(new_bits));
+        let length = self.length + new_bits;
+        let last = ones(new_bits);
         match u128::try_from(number) {
             Ok(number) if number <= last => Ok(Self {
                 first: self.first | number.checked_shl(128 - length).unwrap_or(0),
@@ -105,7 +106,8 @@ impl Network {
     }
 
     fn check_new_bits(self, new_bits: &BigInt) -> Result<u32, Failure> {
-        let (length, most) = (self.written_length(), self.host_bits());
+        let length = self.written_length();
+        let most = self.host_bits();
         u32::try_from(new_bits)
             .ok()
             .filter(|new_bits| *new_bits <= most)

@@ -26,9 +26,9 @@ impl<'a> Formatter<'a> {
                 }
             }
         }
-        node.open
-            .into_iter()
-            .for_each(|place| self.printer.place(place));
+        if let Some(place) = node.open {
+            self.printer.place(place);
+        }
         self.operator("{");
         let line = self.printer.line;
         self.request(white | form_feed | Whitespace::INDENT);
@@ -43,9 +43,9 @@ impl<'a> Formatter<'a> {
             }
         }
         self.request(white);
-        node.close
-            .into_iter()
-            .for_each(|place| self.printer.place(place));
+        if let Some(place) = node.close {
+            self.printer.place(place);
+        }
         self.operator("}");
     }
 
@@ -192,9 +192,9 @@ impl<'a> Formatter<'a> {
                 match &node.key {
                     Some(key) => {
                         self.label_name(key);
-                        node.comma
-                            .into_iter()
-                            .for_each(|place| self.printer.place(place));
+                        if let Some(place) = node.comma {
+                            self.printer.place(place);
+                        }
                         self.operator(",");
                         self.request(Whitespace::BLANK);
                     }

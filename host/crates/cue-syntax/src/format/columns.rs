@@ -128,7 +128,9 @@ impl ColumnWriter<'_> {
             start = at;
             let mut width = 0;
             let mut empty = true;
-            while let Some(cell) = cell(at).filter(|_| at < end) {
+            while at < end
+                && let Some(cell) = cell(at)
+            {
                 width = width.max(cell.width + 1);
                 empty &= cell.width == 0 && !cell.hard;
                 at += 1;

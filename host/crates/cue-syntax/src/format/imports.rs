@@ -17,29 +17,29 @@ impl<'a> Formatter<'a> {
         };
         match node.specs.as_slice() {
             [] => {
-                node.open
-                    .into_iter()
-                    .for_each(|place| self.printer.place(place));
+                if let Some(place) = node.open {
+                    self.printer.place(place);
+                }
                 self.operator("(");
-                node.close
-                    .into_iter()
-                    .for_each(|place| self.printer.place(place));
+                if let Some(place) = node.close {
+                    self.printer.place(place);
+                }
                 self.operator(")");
                 self.request(Whitespace::NEWLINE);
                 return;
             }
             [spec] if plain(spec) && node.open.is_none() => self.import_specs(&node.specs),
             _ => {
-                node.open
-                    .into_iter()
-                    .for_each(|place| self.printer.place(place));
+                if let Some(place) = node.open {
+                    self.printer.place(place);
+                }
                 self.operator("(");
                 self.request(Whitespace::NEWLINE | Whitespace::INDENT);
                 self.import_specs(&node.specs);
                 self.request(Whitespace::UNINDENT | Whitespace::NEWLINE);
-                node.close
-                    .into_iter()
-                    .for_each(|place| self.printer.place(place));
+                if let Some(place) = node.close {
+                    self.printer.place(place);
+                }
                 self.operator(")");
                 self.request(Whitespace::NEWLINE);
             }

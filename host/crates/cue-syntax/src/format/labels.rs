@@ -20,10 +20,9 @@ impl<'a> Formatter<'a> {
         self.push_frame();
         self.operator("~");
         self.request(Whitespace::NO_BLANK);
-        alias
-            .open
-            .into_iter()
-            .for_each(|place| self.printer.place(place));
+        if let Some(place) = alias.open {
+            self.printer.place(place);
+        }
         self.operator("(");
         self.request(Whitespace::NO_BLANK);
         if let Some(label) = &alias.label {
@@ -32,10 +31,9 @@ impl<'a> Formatter<'a> {
             self.request(Whitespace::NO_BLANK);
         }
         self.identifier(&alias.field);
-        alias
-            .close
-            .into_iter()
-            .for_each(|place| self.printer.place(place));
+        if let Some(place) = alias.close {
+            self.printer.place(place);
+        }
         self.operator(")");
         self.leave();
         self.request(Whitespace::NO_BLANK);

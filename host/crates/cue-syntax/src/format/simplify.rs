@@ -34,7 +34,8 @@ fn struct_(declarations: &mut [Declaration], scopes: &mut Scopes) {
             && literal.kind == LiteralKind::String
             && let Some(name) = unquoted_name(literal).filter(|name| scope.get(name) == Some(&true))
         {
-            let (span, comments) = (literal.span, literal.comments.clone());
+            let span = literal.span;
+            let comments = literal.comments.clone();
             field.label = Label::Identifier(Identifier {
                 span,
                 space: Space::Unset,

@@ -84,12 +84,15 @@ pub(super) fn format_source(file: &File, text: &str, format: Format) -> String {
     let (mut out, mut is_final) = pass(file, text, format);
     // The neighbours of a verbatim declaration may need further passes to stabilise.
     for _ in 0..ROUNDS {
-        let Some(again) = parsed(&out).filter(|_| !is_final) else {
+        if is_final {
+            break;
+        }
+        let Some(again) = parsed(&out) else {
             break;
         };
-        let next = pass(&again, &out, format);
-        is_final = next.1 || next.0 == out;
-        out = next.0;
+        let (next, needed_no_fallback) = pass(&again, &out, format);
+        is_final = needed_no_fallback || next == out;
+        out = next;
     }
     out
 }
@@ -101,10 +104,10 @@ fn pass(file: &File, text: &str, format: Format) -> (String, bool) {
         return (out, true);
     }
     found.sort_unstable();
-    fixed_point(out, file, format).map_or_else(
-        || (format_with_verbatim(found, file, text, format), false),
-        |out| (out, true),
-    )
+    match fixed_point(out, file, format) {
+        Some(out) => (out, true),
+        None => (format_with_verbatim(found, file, text, format), false),
+    }
 }
 
 /// Formats the file, copying the unstable declarations in `found` verbatim. Copies all of `found`

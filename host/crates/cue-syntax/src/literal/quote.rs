@@ -52,10 +52,10 @@ impl Form {
 
     /// Quotes bytes. The string form replaces invalid UTF-8 with U+FFFD.
     pub fn quote_bytes(self, value: &[u8]) -> String {
-        let indent = self
-            .indent
-            .filter(|_| value.contains(&b'\n'))
-            .map(|tabs| "\t".repeat(tabs));
+        let indent = match self.indent {
+            Some(tabs) if value.contains(&b'\n') => Some("\t".repeat(tabs)),
+            _ => None,
+        };
         let mark = if self.bytes { '\'' } else { '"' };
         let marks = mark
             .to_string()
@@ -104,11 +104,11 @@ impl Form {
                         out.push('\n');
                         // Do not indent empty lines. A line that starts with invalid UTF-8 is not
                         // empty.
-                        let more = characters
-                            .peek()
-                            .copied()
-                            .or((!chunk.invalid().is_empty()).then_some('x'));
-                        if more.is_some_and(|next| next != '\n') {
+                        let next_line_has_text = match characters.peek() {
+                            Some(next) => *next != '\n',
+                            None => !chunk.invalid().is_empty(),
+                        };
+                        if next_line_has_text {
                             out.push_str(indent);
                         }
                     }

@@ -56,7 +56,9 @@ impl<'a> Quotes<'a> {
             ));
         }
         let mut start = quote.len();
-        start += usize::from(first.as_bytes().get(start) == Some(&b'\r'));
+        if first.as_bytes().get(start) == Some(&b'\r') {
+            start += 1;
+        }
         if first.as_bytes().get(start) != Some(&b'\n') {
             return Err(LiteralError::OpeningLine);
         }
@@ -110,9 +112,12 @@ impl<'a> Quotes<'a> {
                 .bytes()
                 .position(|byte| matches!(byte, b'\\' | b'\n' | b'\r' | 0) || byte == self.mark)
                 .unwrap_or(rest.len());
-            if let Some((run, tail)) = rest.split_at_checked(plain).filter(|_| plain > 0) {
+            if plain > 0
+                && let Some((run, tail)) = rest.split_at_checked(plain)
+            {
                 out.extend_from_slice(run.as_bytes());
-                (rest, line_break_last) = (tail, false);
+                rest = tail;
+                line_break_last = false;
             }
             match rest.as_bytes() {
                 [] => return Err(LiteralError::Syntax),
@@ -187,14 +192,15 @@ impl<'a> Quotes<'a> {
                 return Err(LiteralError::Syntax);
             }
         }
-        let escape = tail
-            .strip_prefix(&"#".repeat(self.hashes))
-            .filter(|_| c == '\\');
-        match escape {
-            Some(escape) => self.escape(escape),
-            None if c == '\0' => Err(LiteralError::Syntax),
-            None => Ok((Item::Character(u32::from(c)), tail)),
+        if c == '\\'
+            && let Some(escape) = tail.strip_prefix(&"#".repeat(self.hashes))
+        {
+            return self.escape(escape);
         }
+        if c == '\0' {
+            return Err(LiteralError::Syntax);
+        }
+        Ok((Item::Character(u32::from(c)), tail))
     }
 
     fn escape<'t>(&self, text: &'t str) -> Result<(Item, &'t str), LiteralError> {
@@ -217,26 +223,18 @@ impl<'a> Quotes<'a> {
         if let Some(code) = simple {
             return Ok((Item::Character(code), tail));
         }
-        let digits =
-            |text: &'t str, count: usize, radix: u32| -> Result<(u32, &'t str), LiteralError> {
-                let digits = text.get(..count).ok_or(LiteralError::Syntax)?;
-                if !digits.chars().all(|c| c.is_digit(radix)) {
-                    return Err(LiteralError::Syntax);
-                }
-                let value = u32::from_str_radix(digits, radix).map_err(|_| LiteralError::Syntax)?;
-                Ok((value, text.get(count..).unwrap_or("")))
-            };
+
         match c {
             '(' if tail.is_empty() => Ok((Item::Expression, "")),
-            'u' => digits(tail, 4, 16).map(|(code, tail)| (Item::Character(code), tail)),
-            'U' => match digits(tail, 8, 16)? {
+            'u' => take_digits(tail, 4, 16).map(|(code, tail)| (Item::Character(code), tail)),
+            'U' => match take_digits(tail, 8, 16)? {
                 (code @ ..=0x0010_ffff, tail) => Ok((Item::Character(code), tail)),
                 _ => Err(LiteralError::Syntax),
             },
             'x' if self.is_bytes() => {
-                digits(tail, 2, 16).map(|(code, tail)| (Item::Byte(code as u8), tail))
+                take_digits(tail, 2, 16).map(|(code, tail)| (Item::Byte(code as u8), tail))
             }
-            '0'..='7' if self.is_bytes() => match digits(text, 3, 8)? {
+            '0'..='7' if self.is_bytes() => match take_digits(text, 3, 8)? {
                 (code @ ..=0xff, tail) => Ok((Item::Byte(code as u8), tail)),
                 _ => Err(LiteralError::Syntax),
             },
@@ -253,4 +251,14 @@ fn quotes_indent(quotes: &Quotes<'_>, line: &str) -> Result<usize, LiteralError>
         Some(_) if line.starts_with('\n') || line.starts_with("\r\n") => Ok(0),
         Some(_) => Err(LiteralError::Indentation),
     }
+}
+
+/// Reads the first `count` characters of `text` as a number. Also returns the remaining text.
+fn take_digits(text: &str, count: usize, radix: u32) -> Result<(u32, &str), LiteralError> {
+    let digits = text.get(..count).ok_or(LiteralError::Syntax)?;
+    if !digits.chars().all(|c| c.is_digit(radix)) {
+        return Err(LiteralError::Syntax);
+    }
+    let value = u32::from_str_radix(digits, radix).map_err(|_| LiteralError::Syntax)?;
+    Ok((value, text.get(count..).unwrap_or("")))
 }

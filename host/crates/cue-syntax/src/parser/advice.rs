@@ -20,8 +20,9 @@ impl Parser<'_> {
         let is_line_start = before.strip_suffix(word).is_some_and(|front| {
             front.is_empty() || front.trim_end_matches([' ', '\t']).ends_with('\n')
         });
-        if let Some(advice) = hcl_block(word)
-            .filter(|_| is_line_start && matches!(self.token.kind, T::String | T::LeftBrace))
+        if is_line_start
+            && matches!(self.token.kind, T::String | T::LeftBrace)
+            && let Some(advice) = hcl_block(word)
         {
             return Some(advice);
         }

@@ -59,10 +59,8 @@ impl Parser<'_> {
     /// it is an identifier.
     fn clause_keyword(&mut self, first: bool) -> Result<(u32, Space), Identifier> {
         self.comments.open();
-        let (span, space) = (
-            self.span(self.token.start, self.token.end),
-            self.token.space,
-        );
+        let span = self.token_span();
+        let space = self.token.space;
         let name = self.token.text.clone().into_owned();
         let condition = self.at(T::If);
         let try_ = self.at(T::Try);
@@ -88,7 +86,8 @@ impl Parser<'_> {
     fn for_clause(&mut self, first: bool) -> Result<Clause, Identifier> {
         let (start, space) = self.clause_keyword(first)?;
         let mut value = self.declared_identifier();
-        let (mut key, mut comma) = (None, None);
+        let mut key = None;
+        let mut comma = None;
         if self.at(T::Comma) {
             comma = Some(self.place());
             self.next();
@@ -126,7 +125,8 @@ impl Parser<'_> {
 
     fn let_clause(&mut self) -> Clause {
         self.comments.open();
-        let (start, space) = (self.token.start, self.token.space);
+        let start = self.token.start;
+        let space = self.token.space;
         self.next();
         let (name, equals, value) = self.binding();
         let span = self.span_from(start);
@@ -166,14 +166,16 @@ impl Parser<'_> {
 
     fn fallback(&mut self, clauses: &[Clause]) -> Fallback {
         self.comments.open();
-        let (start, space) = (self.token.start, self.token.space);
+        let start = self.token.start;
+        let space = self.token.space;
         let keyword = match self.token.kind {
             T::Else => FallbackKeyword::Else,
             T::Fallback => FallbackKeyword::Fallback,
             _ => FallbackKeyword::Otherwise,
         };
         let single = matches!(clauses, [Clause::If(_) | Clause::Try(_)]);
-        let (end, name) = (self.token.end, self.token.kind.name());
+        let end = self.token.end;
+        let name = self.token.kind.name();
         if !self.experiments.try_ {
             let help = "write @experiment(try) at the top of the file";
             self.error_with_help(start, end, format!("{name} needs an experiment"), help);

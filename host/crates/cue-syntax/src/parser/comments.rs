@@ -106,7 +106,8 @@ impl CommentState {
         let top = self.top();
         if top.lists > 0 && !top.groups.is_empty() {
             let groups = std::mem::take(&mut top.groups);
-            let (last, position) = (top.last_child, top.last_position);
+            let last = top.last_child;
+            let position = top.last_position;
             match last {
                 Some(last) => self.attach_trailing(last, position, groups),
                 None => child

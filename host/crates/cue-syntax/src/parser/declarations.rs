@@ -68,10 +68,8 @@ impl Parser<'_> {
 
     pub(super) fn attribute(&mut self) -> Attribute {
         self.comments.open();
-        let (span, space) = (
-            self.span(self.token.start, self.token.end),
-            self.token.space,
-        );
+        let span = self.token_span();
+        let space = self.token.space;
         let text = self.token.text.clone().into_owned();
         self.next();
         Attribute {
@@ -125,10 +123,8 @@ impl Parser<'_> {
                 }
                 T::Ellipsis => {
                     self.comments.open();
-                    let (span, space) = (
-                        self.span(self.token.start, self.token.end),
-                        self.token.space,
-                    );
+                    let span = self.token_span();
+                    let space = self.token.space;
                     self.next();
                     let comments = self.comments.close_new();
                     out.push(Declaration::Ellipsis(Box::new(Ellipsis {
@@ -184,7 +180,8 @@ impl Parser<'_> {
     }
 
     fn declaration_inside(&mut self) -> Declaration {
-        let (start, space) = (self.token.start, self.token.space);
+        let start = self.token.start;
+        let space = self.token.space;
         let label = match self.label(false) {
             LabelOrOther::Declaration(declaration) => return declaration,
             LabelOrOther::Label(label) => label,
@@ -451,10 +448,8 @@ impl Parser<'_> {
 
     fn let_declaration(&mut self) -> Result<Declaration, Identifier> {
         self.comments.open();
-        let (word, space) = (
-            self.span(self.token.start, self.token.end),
-            self.token.space,
-        );
+        let word = self.token_span();
+        let space = self.token.space;
         self.next();
         if !self.at(T::Identifier) {
             return Err(Identifier {

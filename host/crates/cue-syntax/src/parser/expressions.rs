@@ -22,10 +22,8 @@ impl Parser<'_> {
     /// Consumes the current identifier or keyword as an identifier.
     pub(super) fn key_identifier(&mut self) -> Identifier {
         self.comments.open();
-        let (span, space) = (
-            self.span(self.token.start, self.token.end),
-            self.token.space,
-        );
+        let span = self.token_span();
+        let space = self.token.space;
         let name = self.token.text.clone().into_owned();
         self.next();
         Identifier {
@@ -41,10 +39,8 @@ impl Parser<'_> {
             return self.key_identifier();
         }
         self.comments.open();
-        let (span, space) = (
-            self.span(self.token.start, self.token.start),
-            self.token.space,
-        );
+        let span = self.span(self.token.start, self.token.start);
+        let space = self.token.space;
         self.expect(T::Identifier);
         Identifier {
             span,
@@ -127,7 +123,8 @@ impl Parser<'_> {
     }
 
     pub(super) fn unary(&mut self) -> Expression {
-        let (start, space) = (self.token.start, self.token.space);
+        let start = self.token.start;
+        let space = self.token.space;
         if !self.enter() {
             return self.bad(start, space);
         }
@@ -175,10 +172,8 @@ impl Parser<'_> {
             T::LeftBracket => Expression::List(Box::new(self.list())),
             T::Bottom => {
                 self.comments.open();
-                let (span, space) = (
-                    self.span(self.token.start, self.token.end),
-                    self.token.space,
-                );
+                let span = self.token_span();
+                let space = self.token.space;
                 self.next();
                 Expression::Bottom(Box::new(Bottom {
                     span,
@@ -197,7 +192,8 @@ impl Parser<'_> {
             kind if kind.is_keyword() => Expression::Identifier(Box::new(self.key_identifier())),
             _ => {
                 self.comments.open();
-                let (start, space) = (self.token.start, self.token.space);
+                let start = self.token.start;
+                let space = self.token.space;
                 self.error_expected("a value");
                 self.synchronise();
                 let bad = self.bad(start, space);
@@ -275,10 +271,8 @@ impl Parser<'_> {
         let name = match self.token.kind {
             T::Identifier => SelectorName::Identifier(self.key_identifier()),
             T::String if simple_string => {
-                let (span, space) = (
-                    self.span(self.token.start, self.token.end),
-                    self.token.space,
-                );
+                let span = self.token_span();
+                let space = self.token.space;
                 let text = self.token.text.clone().into_owned();
                 self.next();
                 let comments = self.comments.reserve();
@@ -395,7 +389,8 @@ impl Parser<'_> {
     fn open_operator(&mut self, operand: Expression) -> Expression {
         let place = self.place();
         if !self.experiments.explicit_open && !self.accepts_any_version {
-            let (start, end) = (self.token.start, self.token.end);
+            let start = self.token.start;
+            let end = self.token.end;
             let help = "before language version v0.18.0, embed the value without '...', or write \
                         @experiment(explicitopen) at the top of the file";
             self.error_with_help(start, end, "'...' after a value needs an experiment", help);
@@ -447,7 +442,8 @@ impl Parser<'_> {
         let equals = self.place();
         let off = self.experiments.postfix_alias && !self.accepts_any_version;
         if off {
-            let (start, end) = (self.token.start, self.token.end);
+            let start = self.token.start;
+            let end = self.token.end;
             let summary = if self.options.version >= crate::LanguageVersion::V0_18 {
                 "'X=' aliases are not allowed since language version v0.18.0"
             } else {

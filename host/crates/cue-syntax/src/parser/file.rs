@@ -144,7 +144,8 @@ impl Parser<'_> {
 
     fn package(&mut self) -> Declaration {
         self.comments.open();
-        let (start, space) = (self.token.start, self.token.space);
+        let start = self.token.start;
+        let space = self.token.space;
         self.next();
         let name = self.identifier();
         if is_definition(&name.name) {
@@ -169,13 +170,15 @@ impl Parser<'_> {
 
     fn import(&mut self) -> Declaration {
         self.comments.open();
-        let (start, space) = (self.token.start, self.token.space);
+        let start = self.token.start;
+        let space = self.token.space;
         // The `import` keyword counts as a child node for comment positions.
         self.comments.open();
         self.next();
         self.comments.close_new();
         let mut specs = Vec::new();
-        let (mut open, mut close) = (None, None);
+        let mut open = None;
+        let mut close = None;
         if self.at(T::LeftParenthesis) {
             open = Some(self.place());
             self.next();
@@ -231,7 +234,7 @@ impl Parser<'_> {
     }
 
     fn import_path(&mut self) -> Literal {
-        let span = self.span(self.token.start, self.token.end);
+        let span = self.token_span();
         let space = self.token.space;
         let text = self.token.text.clone().into_owned();
         let found = self.expect(T::String).is_some();

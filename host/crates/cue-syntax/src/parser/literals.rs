@@ -11,10 +11,8 @@ impl Parser<'_> {
 
     pub(super) fn basic_literal(&mut self, kind: LiteralKind) -> Literal {
         self.comments.open();
-        let (span, space) = (
-            self.span(self.token.start, self.token.end),
-            self.token.space,
-        );
+        let span = self.token_span();
+        let space = self.token.space;
         let text = self.token.text.clone().into_owned();
         self.next();
         let literal = Literal {
@@ -105,10 +103,8 @@ impl Parser<'_> {
 
     /// Consumes the current token as a text fragment of an interpolation.
     fn piece(&mut self) -> Literal {
-        let (span, space) = (
-            self.span(self.token.start, self.token.end),
-            self.token.space,
-        );
+        let span = self.token_span();
+        let space = self.token.space;
         let text = self.token.text.clone().into_owned();
         self.next();
         Literal {
@@ -164,7 +160,8 @@ impl Parser<'_> {
     }
 
     fn list_ellipsis(&mut self) -> Expression {
-        let (start, space) = (self.token.start, self.token.space);
+        let start = self.token.start;
+        let space = self.token.space;
         self.next();
         let value =
             (!matches!(self.token.kind, T::Comma | T::RightBracket)).then(|| self.expression());
@@ -179,7 +176,8 @@ impl Parser<'_> {
 
     fn list_element(&mut self) -> (Expression, bool) {
         self.comments.open();
-        let (start, space) = (self.token.start, self.token.space);
+        let start = self.token.start;
+        let space = self.token.space;
         let first = match self.token.kind {
             T::For | T::If | T::Try => match self.comprehension_or_name() {
                 Ok(comprehension) => {

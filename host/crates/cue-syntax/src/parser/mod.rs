@@ -25,7 +25,7 @@ use crate::lexer::Lexer;
 use crate::token::{Token, TokenKind};
 use crate::{MAXIMUM_CHAIN, MAXIMUM_DEPTH};
 use comments::CommentState;
-use recovery::MAXIMUM_ERRORS;
+use recovery::{MAXIMUM_ERRORS, SyntaxError};
 
 /// Parser options.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -111,7 +111,7 @@ struct Parser<'a> {
     /// The end offset of the last consumed token, ignoring comments and inserted commas.
     last_end: u32,
     comments: CommentState,
-    errors: Vec<(u32, u32, String, String)>,
+    errors: Vec<SyntaxError>,
     last_error_line: Option<u32>,
     gave_up: bool,
     depth: usize,
@@ -165,7 +165,12 @@ impl<'a> Parser<'a> {
         Span::new(self.file, start, end.max(start))
     }
 
-    /// From an offset to the end of the last token.
+    /// The span of the current token.
+    fn token_span(&self) -> Span {
+        self.span(self.token.start, self.token.end)
+    }
+
+    /// The span from `start` to the end of the last consumed token.
     fn span_from(&self, start: u32) -> Span {
         self.span(start, self.last_end)
     }
@@ -208,8 +213,12 @@ impl<'a> Parser<'a> {
         for error in std::mem::take(&mut self.lexer.errors) {
             if self.errors.len() <= MAXIMUM_ERRORS {
                 self.last_error_line = Some(self.line(error.start));
-                self.errors
-                    .push((error.start, error.end, error.message, String::new()));
+                self.errors.push(SyntaxError {
+                    start: error.start,
+                    end: error.end,
+                    message: error.message,
+                    help: String::new(),
+                });
             }
         }
     }
@@ -235,7 +244,7 @@ impl<'a> Parser<'a> {
         while self.at(TokenKind::Comment) && self.line(self.token.start) <= end_line + blank_lines {
             end_line = self.line(self.token.start);
             comments.push(Comment {
-                span: self.span(self.token.start, self.token.end),
+                span: self.token_span(),
                 text: self.token.text.clone().into_owned(),
             });
             self.next_raw();
@@ -302,7 +311,8 @@ impl<'a> Parser<'a> {
         }
         let message = format!("this is nested deeper than {MAXIMUM_DEPTH} levels");
         self.last_error_line = None;
-        let (start, end) = (self.token.start, self.token.end);
+        let start = self.token.start;
+        let end = self.token.end;
         self.error_with_help(
             start,
             end,
@@ -326,7 +336,8 @@ impl<'a> Parser<'a> {
         }
         let message = format!("more than {MAXIMUM_CHAIN} operators are chained here");
         self.last_error_line = None;
-        let (start, end) = (self.token.start, self.token.end);
+        let start = self.token.start;
+        let end = self.token.end;
         self.error_with_help(
             start,
             end,
@@ -380,7 +391,8 @@ impl<'a> Parser<'a> {
         if follow.contains(&self.token.kind) {
             return false;
         }
-        let (start, end) = (self.token.start, self.token.end);
+        let start = self.token.start;
+        let end = self.token.end;
         if self.at(TokenKind::LeftBrace)
             && !self
                 .text

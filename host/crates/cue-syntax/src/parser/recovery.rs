@@ -8,6 +8,14 @@ use crate::token::{Token, TokenKind};
 /// The parser stops once it has more errors than this.
 pub(super) const MAXIMUM_ERRORS: usize = 10;
 
+/// An error and its byte range, before it becomes a [`Diagnostic`].
+pub(super) struct SyntaxError {
+    pub(super) start: u32,
+    pub(super) end: u32,
+    pub(super) message: String,
+    pub(super) help: String,
+}
+
 impl<'a> Parser<'a> {
     pub(super) fn error(&mut self, start: u32, end: u32, message: impl Into<String>) {
         self.error_with_help(start, end, message, "");
@@ -29,8 +37,12 @@ impl<'a> Parser<'a> {
             return;
         }
         self.last_error_line = Some(line);
-        self.errors
-            .push((start, end, message.into(), help.to_owned()));
+        self.errors.push(SyntaxError {
+            start,
+            end,
+            message: message.into(),
+            help: help.to_owned(),
+        });
         if self.errors.len() > MAXIMUM_ERRORS {
             self.give_up();
         }
@@ -56,7 +68,8 @@ impl<'a> Parser<'a> {
             kind if kind.has_text() => format!("{} {}", kind.name(), shorten(&self.token.text)),
             kind => kind.name().to_owned(),
         };
-        let (start, end) = (self.token.start, self.token.end);
+        let start = self.token.start;
+        let end = self.token.end;
         self.error_with_help(start, end, format!("expected {what}, found {found}"), help);
     }
 
@@ -85,13 +98,13 @@ impl<'a> Parser<'a> {
     pub(super) fn diagnostics(&mut self) -> Vec<Diagnostic> {
         self.take_lexical_errors();
         let mut errors = std::mem::take(&mut self.errors);
-        errors.sort_by_key(|(start, ..)| *start);
+        errors.sort_by_key(|error| error.start);
         errors
             .into_iter()
-            .map(|(start, end, message, help)| {
-                Diagnostic::error(codes::CUE_SYNTAX, message)
-                    .at(self.span(start, end), "")
-                    .with_help(help)
+            .map(|error| {
+                Diagnostic::error(codes::CUE_SYNTAX, error.message)
+                    .at(self.span(error.start, error.end), "")
+                    .with_help(error.help)
             })
             .collect()
     }

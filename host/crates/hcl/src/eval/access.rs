@@ -77,7 +77,8 @@ impl Run<'_> {
                     let mut marks = key.marks();
                     // Terraform loses this mark, although the result reveals something about the key.
                     if matches!(value.ty(), Type::Object(_) | Type::Dynamic) {
-                        (marks.concealed, marks.sensitive) = (marks.hides(), false);
+                        marks.concealed = marks.hides();
+                        marks.sensitive = false;
                     }
                     self.index(&value, &key, step.span).marked(marks)
                 }
@@ -175,9 +176,14 @@ impl Run<'_> {
             Type::Map(_) | Type::Object(_) => {
                 match self.require(key, Type::String, "the key", span).as_str() {
                     // Unlike an attribute, an index into an unknown object has no type.
-                    Some(name) => Some(self.entry(value, name, key.marks(), span))
-                        .filter(|_| value.is_known())
-                        .unwrap_or_else(any_element),
+                    Some(name) => {
+                        let found = self.entry(value, name, key.marks(), span);
+                        if value.is_known() {
+                            found
+                        } else {
+                            any_element()
+                        }
+                    }
                     None => any_element(),
                 }
             }
@@ -285,13 +291,17 @@ impl Run<'_> {
     }
 
     fn follow_each(&mut self, elements: &[Value], marks: Marks, steps: &[Step]) -> Vec<Value> {
-        let (outer, mut size) = (self.around, 0);
+        let outer = self.around;
+        let mut size = 0;
         self.around |= marks;
-        let results = elements.iter().map_while(|element| {
-            Some(self.follow(element.clone(), steps))
-                .filter(|result| self.budget().scan(result).is_ok() && self.grow(&mut size, result))
-        });
-        let results = results.collect();
+        let mut results = Vec::new();
+        for element in elements {
+            let result = self.follow(element.clone(), steps);
+            if self.budget().scan(&result).is_err() || !self.grow(&mut size, &result) {
+                break;
+            }
+            results.push(result);
+        }
         self.around = outer;
         results
     }

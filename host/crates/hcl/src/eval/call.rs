@@ -144,11 +144,17 @@ impl Run<'_> {
         expands: bool,
     ) -> Option<Vec<Value>> {
         let outer = std::mem::take(&mut self.failed);
-        let arguments =
-            Some(self.values(expressions)).filter(|_| !self.failed && !self.budget().is_stopped());
+        let mut arguments = self.values(expressions);
+        let is_complete = !self.failed && !self.budget().is_stopped();
         self.failed |= outer;
-        let mut arguments = arguments?;
-        let Some(last) = arguments.pop_if(|_| expands) else {
+        if !is_complete {
+            return None;
+        }
+        if !expands {
+            return Some(arguments);
+        }
+
+        let Some(last) = arguments.pop() else {
             return Some(arguments);
         };
         if last.is_null() || !(last.ty().is_sequence() || last.is_untyped()) {

@@ -50,20 +50,24 @@ impl Run<'_> {
             });
         }
         self.around = outer;
-        let entry = |(key, mut group): (Name, Vec<Value>)| {
-            (
-                key,
-                group
-                    .pop_if(|_| !each.groups)
-                    .unwrap_or_else(|| Value::tuple(group)),
-            )
+
+        let value = if results.is_unknown {
+            Value::untyped()
+        } else if each.key.is_some() {
+            let entries = results.groups.into_iter().map(|(key, mut group)| {
+                // Without `...`, a group has exactly one value.
+                if !each.groups
+                    && let Some(only) = group.pop()
+                {
+                    return (key, only);
+                }
+                (key, Value::tuple(group))
+            });
+            Value::object(entries.collect())
+        } else {
+            Value::tuple(results.elements)
         };
-        match each.key {
-            _ if results.is_unknown => Value::untyped(),
-            Some(_) => Value::object(results.groups.into_iter().map(entry).collect()),
-            None => Value::tuple(results.elements),
-        }
-        .marked(results.marks)
+        value.marked(results.marks)
     }
 
     fn binding(&mut self, each: &For, key: Value, value: Value, inside: impl FnOnce(&mut Self)) {

@@ -62,10 +62,8 @@ impl Run<'_> {
         let evaluator = self.evaluator;
         let mut evaluate =
             || [&choice.then, &choice.otherwise].map(|branch| self.attempt(branch).value);
-        let (file_uses, was_tentative) = (
-            evaluator.file_uses.get(),
-            evaluator.is_tentative.replace(true),
-        );
+        let file_uses = evaluator.file_uses.get();
+        let was_tentative = evaluator.is_tentative.replace(true);
         let branches = evaluate();
         evaluator.is_tentative.set(was_tentative);
         let reveals_nothing = branches

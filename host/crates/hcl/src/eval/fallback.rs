@@ -85,7 +85,9 @@ impl Run<'_> {
         let (value, failed) = match (call.arguments.as_slice(), call.expands) {
             ([argument], false) => {
                 let attempt = self.catch(argument);
-                if let Some(leniency) = attempt.leniency.filter(|_| !attempt.failed) {
+                if !attempt.failed
+                    && let Some(leniency) = attempt.leniency
+                {
                     self.refuse_ambiguity(leniency);
                 }
                 (attempt.value, attempt.failed)

@@ -30,7 +30,8 @@ impl Run<'_> {
         {
             return self.chain(first, rest);
         }
-        let (was_quiet, had_failed) = (replace(&mut self.quiet, true), take(&mut self.failed));
+        let was_quiet = replace(&mut self.quiet, true);
+        let had_failed = take(&mut self.failed);
         let mut value = self.chain(first, rest);
         self.quiet = was_quiet;
         if self.failed && !self.quiet && self.error.is_none() {
@@ -69,7 +70,9 @@ impl Run<'_> {
             right_failed && !first.is_known() && result.is_none()
         };
         if is_overruled && !is_invalid && self.evaluator.follows_1_15() {
-            self.error.take_if(|_| !self.quiet);
+            if !self.quiet {
+                self.error = None;
+            }
         } else {
             self.failed = left_failed || right_failed || is_invalid;
         }

@@ -95,7 +95,8 @@ impl Evaluator<'_> {
             return Ok(value);
         }
 
-        let (work, outside_calls) = (self.work(), self.outside_calls.get());
+        let work = self.work();
+        let outside_calls = self.outside_calls.get();
         let file_uses = self.file_uses.get();
         let earlier = self.leniency.take();
         let result = compute(context);

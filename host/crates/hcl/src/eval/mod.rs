@@ -326,14 +326,15 @@ impl<'r> Run<'r> {
 
     fn attempt(&mut self, expression: &Expression) -> Attempt {
         let leniency = self.evaluator.leniency.take();
-        let outer = (self.quiet, self.failed);
-        (self.quiet, self.failed) = (true, false);
+        let was_quiet = std::mem::replace(&mut self.quiet, true);
+        let had_failed = std::mem::take(&mut self.failed);
         let result = Attempt {
             value: self.value(expression),
             failed: self.failed,
             leniency: self.evaluator.leniency.replace(leniency),
         };
-        (self.quiet, self.failed) = outer;
+        self.quiet = was_quiet;
+        self.failed = had_failed;
         result
     }
 

@@ -36,7 +36,8 @@ impl Run<'_> {
 
     /// Applies the operators from left to right.
     pub(super) fn chain(&mut self, first: &Expression, rest: &[(Operator, Expression)]) -> Value {
-        let (mut left, mut span) = (self.value(first), first.span);
+        let mut left = self.value(first);
+        let mut span = first.span;
         for (operator, right) in rest {
             left = match operator {
                 Operator::Or => self.logic(true, &left, span, right),
@@ -67,13 +68,8 @@ impl Run<'_> {
                 .scan(left)
                 .and_then(|()| self.budget().scan(&right))
                 .is_ok();
-        truth(
-            is_paid
-                .then(|| left.equals(&right))
-                .flatten()
-                .map(|equal| equal == wanted),
-        )
-        .marked(left.all_marks() | right.all_marks())
+        let is_equal = if is_paid { left.equals(&right) } else { None };
+        truth(is_equal.map(|equal| equal == wanted)).marked(left.all_marks() | right.all_marks())
     }
 
     fn numbers(&mut self, left: &Value, span: Span, right: &Expression) -> (Value, Value) {

@@ -19,10 +19,13 @@ impl Run<'_> {
     }
 
     pub(super) fn object(&mut self, items: &[Item], may_repeat: bool) -> Value {
-        let (mut entries, mut marks, mut is_known, mut size) =
-            (Entries::new(), Marks::NONE, true, 0);
+        let mut entries = Entries::new();
+        let mut marks = Marks::NONE;
+        let mut is_known = true;
+        let mut size = 0;
         for item in items {
-            let (key, value) = (self.key(&item.key), self.value(&item.value));
+            let key = self.key(&item.key);
+            let value = self.value(&item.value);
             marks |= key.marks();
             if self.budget().scan(&key).is_err()
                 || !self.grow(&mut size, &key)

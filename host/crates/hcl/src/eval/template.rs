@@ -56,15 +56,16 @@ impl Run<'_> {
             part.clone()
         };
         let budget = self.budget();
-        match part.as_str().filter(|text| {
-            !joined.is_unknown
-                && budget
-                    .spend(part.size())
-                    .and(budget.fit_text(joined.text.len() + text.len()))
-                    .is_ok()
-        }) {
-            Some(text) => joined.text.push_str(text),
-            None => joined.is_unknown = true,
+        if let Some(text) = part.as_str()
+            && !joined.is_unknown
+            && budget
+                .spend(part.size())
+                .and(budget.fit_text(joined.text.len() + text.len()))
+                .is_ok()
+        {
+            joined.text.push_str(text);
+        } else {
+            joined.is_unknown = true;
         }
     }
 }

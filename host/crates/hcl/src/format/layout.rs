@@ -18,7 +18,8 @@ pub(super) fn write(tokens: &[Token]) -> Option<String> {
         [rest @ .., last] if last.kind == Kind::TrailingSpace => (rest, last.text.len()),
         _ => (tokens, 0),
     };
-    let (mut draft, mut margin) = (Draft::default(), Margin::default());
+    let mut draft = Draft::default();
+    let mut margin = Margin::default();
     for (number, line) in tokens.split_inclusive(Token::ends_line).enumerate() {
         draft.add_line(number, margin.advance(line), line);
     }
@@ -89,7 +90,8 @@ struct Draft {
 
 impl Draft {
     fn add_line(&mut self, line: usize, indentation: usize, tokens: &[Token]) {
-        let (equals, comment) = (aligned_equals(tokens), aligned_comment(tokens));
+        let equals = aligned_equals(tokens);
+        let comment = aligned_comment(tokens);
         let mut width = 0;
         for (index, (has_space, token)) in spaced(tokens).enumerate() {
             let stop = match Some(index) {
@@ -126,7 +128,8 @@ impl Draft {
     /// bcd = 2   # two
     /// ```
     fn align(&mut self, column: Column) {
-        let (mut found, mut position) = (Vec::new(), 0);
+        let mut found = Vec::new();
+        let mut position = 0;
         for stop in &mut self.stops {
             if stop.column == Column::Margin {
                 position = 0;
@@ -153,7 +156,8 @@ impl Draft {
         if size > SOURCE_BYTES {
             return None;
         }
-        let (mut result, mut copied) = (String::with_capacity(size), 0);
+        let mut result = String::with_capacity(size);
+        let mut copied = 0;
         for stop in &self.stops {
             result.extend(self.text.get(copied..stop.offset));
             result.extend(repeat_n(' ', stop.padding));

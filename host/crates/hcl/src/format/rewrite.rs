@@ -41,7 +41,8 @@ struct Edit<'t> {
 /// The tokens of a file in the current spelling.
 pub(super) fn apply<'t>(body: &Body, tokens: &Tokens<'t>) -> Vec<Token<'t>> {
     let mut edits = find_edits(body, tokens);
-    let (mut result, mut index) = (Vec::with_capacity(tokens.all.len()), 0);
+    let mut result = Vec::with_capacity(tokens.all.len());
+    let mut index = 0;
     while let Some(token) = tokens.all.get(index) {
         if let Some(edit) = edits.remove(&index) {
             result.extend(edit.new);
@@ -61,7 +62,8 @@ fn find_edits<'t>(body: &Body, tokens: &Tokens<'t>) -> HashMap<usize, Edit<'t>> 
     while let Some((body, place)) = pending.pop() {
         // In the native syntax, this only fails if labels are counted.
         let content = body.content(|_| None).unwrap_or_default();
-        let (attributes, blocks) = (content.attributes.iter(), content.blocks.iter());
+        let attributes = content.attributes.iter();
+        let blocks = content.blocks.iter();
         let values = attributes.filter_map(|attribute| edit_value(attribute, place, tokens));
         let labels = blocks
             .clone()

@@ -21,11 +21,13 @@ enum Edge {
 
 /// The tokens of a line, each with whether a space comes before it.
 pub(super) fn spaced<'l, 't>(line: &'l [Token<'t>]) -> impl Iterator<Item = (bool, &'l Token<'t>)> {
-    let (mut previous, mut previous_edge) = (None, Edge::Glued);
+    let mut previous = None;
+    let mut previous_edge = Edge::Glued;
     line.iter().enumerate().map(move |(index, token)| {
         let (left, right) = edges(previous, token, line.get(index + 1));
         let has_space = matches!(left.max(previous_edge), Edge::Loose | Edge::Padded);
-        (previous, previous_edge) = (Some(token.kind), right);
+        previous = Some(token.kind);
+        previous_edge = right;
         (has_space, token)
     })
 }

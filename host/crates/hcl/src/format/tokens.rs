@@ -131,7 +131,8 @@ const SYMBOLS: &[(&str, Kind)] = &[
 ];
 
 pub(super) fn split(text: &str) -> Tokens<'_> {
-    let (mut tokens, mut open) = (Tokens::default(), Vec::new());
+    let mut tokens = Tokens::default();
+    let mut open = Vec::new();
     let mut rest = text.strip_prefix('\u{feff}').unwrap_or(text);
     while !rest.is_empty() {
         let (kind, length) = match open.last() {

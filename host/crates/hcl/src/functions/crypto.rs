@@ -77,9 +77,10 @@ fn hash_password(a: &Arguments<'_>) -> Result<Value> {
         },
         _ => return fail("it takes at most 2 arguments"),
     };
-    let password = Some(a.text(0)?)
-        .filter(|password| password.len() <= 72)
-        .ok_or_else(|| invalid(0, "it is longer than 72 bytes"))?;
+    let password = a.text(0)?;
+    if password.len() > 72 {
+        return Err(invalid(0, "it is longer than 72 bytes"));
+    }
     a.budget().spend(500_usize.saturating_mul(1 << cost))?;
     let hash = bcrypt::hash_with_salt(password, cost, salt)
         .map_err(|error| Failure::new(error.to_string()))?;
@@ -90,9 +91,10 @@ fn hash_password(a: &Arguments<'_>) -> Result<Value> {
 
 fn decrypt(a: &Arguments<'_>) -> Result<Value> {
     let ciphertext = from_base64(a.text(0)?)?;
-    let pem = Some(a.text(1)?.trim())
-        .filter(|pem| pem.len() <= LONGEST_KEY)
-        .ok_or_else(|| Failure::unsupported("the key is too long"))?;
+    let pem = a.text(1)?.trim();
+    if pem.len() > LONGEST_KEY {
+        return Err(Failure::unsupported("the key is too long"));
+    }
     a.budget().spend(pem.len().pow(2) / 32)?;
     let key = RsaPrivateKey::from_pkcs1_pem(pem)
         .ok()

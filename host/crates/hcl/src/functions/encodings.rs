@@ -113,7 +113,7 @@ impl Charset {
         match *self {
             Self::Bytes(limit) => text
                 .chars()
-                .map(|c| u8::try_from(c).ok().filter(|_| u32::from(c) < limit))
+                .map(|c| u8::try_from(c).ok().filter(|byte| u32::from(*byte) < limit))
                 .collect(),
             Self::MarkedUtf16 => Self::Other(UTF_16BE).encode(&format!("\u{feff}{text}")),
             Self::Other(encoding) if encoding == UTF_16BE => {
@@ -122,9 +122,14 @@ impl Charset {
             Self::Other(encoding) if encoding == UTF_16LE => {
                 Some(text.encode_utf16().flat_map(u16::to_le_bytes).collect())
             }
-            Self::Other(encoding) => Some(encoding.encode(text))
-                .filter(|(.., failed)| !failed)
-                .map(|(bytes, ..)| bytes.into_owned()),
+            Self::Other(encoding) => {
+                let (bytes, _, has_unmappable) = encoding.encode(text);
+                if has_unmappable {
+                    None
+                } else {
+                    Some(bytes.into_owned())
+                }
+            }
         }
     }
 
@@ -144,7 +149,8 @@ impl Charset {
 }
 
 fn encode_text(a: &Arguments<'_>) -> Result<Value> {
-    let (charset, text) = (Charset::named(a.text(1)?)?, a.text(0)?);
+    let charset = Charset::named(a.text(1)?)?;
+    let text = a.text(0)?;
     charset
         .encode(text)
         .inspect(|bytes| charset.note_leniency(a, text, bytes))
@@ -154,7 +160,8 @@ fn encode_text(a: &Arguments<'_>) -> Result<Value> {
 }
 
 fn decode_text(a: &Arguments<'_>) -> Result<Value> {
-    let (charset, bytes) = (Charset::named(a.text(1)?)?, from_base64(a.text(0)?)?);
+    let charset = Charset::named(a.text(1)?)?;
+    let bytes = from_base64(a.text(0)?)?;
     charset
         .decode(&bytes)
         .inspect(|text| charset.note_leniency(a, text, &bytes))

@@ -26,7 +26,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
 ];
 
 fn format(a: &Arguments<'_>) -> Result<Value> {
-    let (layout, operands) = (a.text(0)?, a.rest(1));
+    let layout = a.text(0)?;
+    let operands = a.rest(1);
     if operands.iter().any(Value::is_untyped) {
         Ok(Value::untyped())
     } else if operands.iter().all(Value::is_wholly_known) {
@@ -40,7 +41,8 @@ fn format(a: &Arguments<'_>) -> Result<Value> {
 
 /// Goes through the sequences in step, and repeats the other operands.
 fn format_list(a: &Arguments<'_>) -> Result<Value> {
-    let (layout, operands) = (a.text(0)?, a.rest(1));
+    let layout = a.text(0)?;
+    let operands = a.rest(1);
     if operands.iter().any(Value::is_untyped) {
         return Ok(Value::untyped());
     }
@@ -61,7 +63,8 @@ fn format_list(a: &Arguments<'_>) -> Result<Value> {
     {
         return Ok(Value::unknown(Type::list(Type::String)));
     }
-    let (mut texts, mut size) = (Vec::new(), 0);
+    let mut texts = Vec::new();
+    let mut size = 0;
     for row in 0..rows {
         let cells: Vec<&Value> = operands
             .iter()
@@ -87,7 +90,10 @@ fn format_list(a: &Arguments<'_>) -> Result<Value> {
 }
 
 fn render(layout: &str, operands: &[&Value], budget: &Budget) -> Result<Value> {
-    let (mut out, mut rest, mut next, mut used) = (String::new(), layout, 0, 0);
+    let mut out = String::new();
+    let mut rest = layout;
+    let mut next = 0;
+    let mut used = 0;
     while let Some((text, after)) = rest.split_once('%') {
         out.push_str(text);
         if let Some(after) = after.strip_prefix('%') {
@@ -110,7 +116,8 @@ fn render(layout: &str, operands: &[&Value], budget: &Budget) -> Result<Value> {
                 .within(format!("%{}", verb.letter))
                 .in_argument(index + 1)
         })?);
-        (next, used) = (index + 1, used.max(index + 1));
+        next = index + 1;
+        used = used.max(next);
     }
     if used < operands.len() {
         return Err(invalid(used + 1, "the format has no verb for it"));
@@ -128,8 +135,8 @@ struct Verb<'l> {
 }
 
 fn take_while<'l>(rest: &mut &'l str, wanted: fn(char) -> bool) -> &'l str {
-    let taken;
-    (taken, *rest) = rest.split_at(rest.find(|c| !wanted(c)).unwrap_or(rest.len()));
+    let (taken, after) = rest.split_at(rest.find(|c| !wanted(c)).unwrap_or(rest.len()));
+    *rest = after;
     taken
 }
 
@@ -206,10 +213,9 @@ impl<'l> Verb<'l> {
     }
 
     fn pad(&self, text: &str) -> String {
-        let padding = if self.has('0') { "0" } else { " " }.repeat(
-            self.width
-                .saturating_sub(text.graphemes(true).take(self.width).count()),
-        );
+        let filler = if self.has('0') { "0" } else { " " };
+        let length = text.graphemes(true).take(self.width).count();
+        let padding = filler.repeat(self.width.saturating_sub(length));
         if self.has('-') {
             [text, &padding].concat()
         } else {

@@ -55,7 +55,9 @@ impl Segment {
 /// The regular expression for a segment.
 fn translate(segment: &str) -> Option<String> {
     let literal = |c: char| format!("\\x{{{:x}}}", u32::from(c));
-    let (mut out, mut braces, mut in_class) = (String::from("(?s)^"), 0_usize, false);
+    let mut out = String::from("(?s)^");
+    let mut braces = 0_usize;
+    let mut in_class = false;
     let mut characters = segment.chars().peekable();
     while let Some(c) = characters.next() {
         out += &match (c, in_class) {
@@ -80,16 +82,15 @@ fn translate(segment: &str) -> Option<String> {
 }
 
 fn file_set(a: &Arguments<'_>) -> Result<Value> {
-    let (base, pattern) = (
-        clean_path(a.text(0)?),
-        clean_path(a.text(1)?.trim_start_matches('/')),
-    );
+    let base = clean_path(a.text(0)?);
+    let pattern = clean_path(a.text(1)?.trim_start_matches('/'));
     let segments: Vec<Segment> = pattern
         .split('/')
         .map(|segment| Segment::parse(a, segment))
         .collect::<Result<_>>()?;
     let whole = |path: &str| clean_path(&format!("{base}/{path}"));
-    let (mut found, mut seen) = (BTreeSet::new(), BTreeSet::new());
+    let mut found = BTreeSet::new();
+    let mut seen = BTreeSet::new();
     // A path below the base, what is there, and how many segments it has matched.
     let mut pending = vec![(".".to_owned(), files::kind(a, &base)?, 0)];
     while let Some((path, kind, matched)) = pending.pop() {
@@ -129,11 +130,13 @@ fn file_set(a: &Arguments<'_>) -> Result<Value> {
                     Segment::Descendants => {
                         pending.push((path.clone(), kind, matched + 1));
                         pending.extend(children()?.into_iter().map(|(name, kind)| {
-                            (
-                                below(&name),
-                                Some(kind),
-                                matched + usize::from(kind != FileKind::Directory),
-                            )
+                            // `**` goes on matching inside a directory, and ends at anything else.
+                            let matched = if kind == FileKind::Directory {
+                                matched
+                            } else {
+                                matched + 1
+                            };
+                            (below(&name), Some(kind), matched)
                         }));
                     }
                 }
@@ -142,9 +145,13 @@ fn file_set(a: &Arguments<'_>) -> Result<Value> {
         }
     }
     // Git's files differ between checkouts, so they must not make a saved plan stale.
-    let all = Vec::from_iter(found.iter().map(String::as_str));
-    let without_git = Vec::from_iter(all.iter().copied().filter(|path| !belongs_to_git(path)));
-    let noted = Vec::from_iter(without_git.iter().copied().map(Value::string));
+    let all: Vec<&str> = found.iter().map(String::as_str).collect();
+    let without_git: Vec<&str> = all
+        .iter()
+        .copied()
+        .filter(|path| !belongs_to_git(path))
+        .collect();
+    let noted: Vec<Value> = without_git.iter().copied().map(Value::string).collect();
     a.files().note_matches(a.moment, &base, &pattern, &noted);
     // Earlier releases left them out.
     let paths = a.corrected(without_git.join("\0"), all.join("\0"));

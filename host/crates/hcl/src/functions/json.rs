@@ -58,7 +58,9 @@ fn write_value(out: &mut String, value: &Value, budget: &Budget) -> Result<()> {
         Data::Sequence(elements) => {
             out.push('[');
             for (index, element) in elements.iter().enumerate() {
-                out.extend((index > 0).then_some(','));
+                if index > 0 {
+                    out.push(',');
+                }
                 write_value(out, element, budget)?;
             }
             out.push(']');
@@ -66,7 +68,9 @@ fn write_value(out: &mut String, value: &Value, budget: &Budget) -> Result<()> {
         Data::Mapping(entries) => {
             out.push('{');
             for (index, (key, value)) in entries.iter().enumerate() {
-                out.extend((index > 0).then_some(','));
+                if index > 0 {
+                    out.push(',');
+                }
                 write_string(out, key);
                 out.push(':');
                 write_value(out, value, budget)?;
@@ -140,10 +144,8 @@ fn decoded(node: &Node, depth: usize, a: &Arguments<'_>) -> Result<Value> {
         NodeKind::Object(properties) => {
             let mut entries = Entries::new();
             for property in properties.iter() {
-                let (key, value) = (
-                    normalized(&property.key),
-                    decoded(&property.value, depth + 1, a)?,
-                );
+                let key = normalized(&property.key);
+                let value = decoded(&property.value, depth + 1, a)?;
                 if *key != *property.key
                     || entries
                         .get(&key)

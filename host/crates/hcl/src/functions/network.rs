@@ -59,7 +59,8 @@ fn text(value: impl std::fmt::Display) -> Value {
 
 /// OpenTofu's function, whose second argument is an address or a network.
 fn contains(a: &Arguments<'_>) -> Result<Value> {
-    let (outer, text) = (any_network(a)?, a.text(1)?);
+    let outer = any_network(a)?;
+    let text = a.text(1)?;
     let inner = if text.contains('/') {
         text.parse()
             .map_err(|reason| explain(reason).in_argument(1))?
@@ -88,7 +89,9 @@ fn netmask(a: &Arguments<'_>) -> Result<Value> {
 }
 
 fn subnet(a: &Arguments<'_>) -> Result<Value> {
-    let (network, new_bits, number) = (network(a)?, whole(a, 1)?, whole(a, 2)?);
+    let network = network(a)?;
+    let new_bits = whole(a, 1)?;
+    let number = whole(a, 2)?;
     let length = &new_bits + network.written_length();
     // Terraform also shortens a prefix, without clearing the host bits.
     let is_shortened = new_bits.is_negative() && !length.is_negative();

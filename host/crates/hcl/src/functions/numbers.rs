@@ -25,11 +25,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
         in_floats(a, |number, base| libm::log(number) / libm::log(base))
     }),
     function("max", &[NUMBER], Kind::Number, |a| {
-        extreme(numbers(a).max_by(|a, b| a.compare(b)))
+        extreme(numbers(a).max_by(|left, right| left.compare(right)))
     })
     .rest(NUMBER),
     function("min", &[NUMBER], Kind::Number, |a| {
-        extreme(numbers(a).min_by(|a, b| a.compare(b)))
+        extreme(numbers(a).min_by(|left, right| left.compare(right)))
     })
     .rest(NUMBER),
     function("parseint", &[ANY, NUMBER], Kind::Number, parse_integer),
@@ -83,10 +83,12 @@ fn power(base: f64, exponent: f64, exp: fn(f64) -> f64) -> f64 {
     } else {
         exp(fraction * libm::log(base))
     };
-    let (mut square, mut bits) = (base, whole as u64);
+    let mut square = base;
+    let mut bits = whole as u64;
     while bits > 0 {
         result *= if bits & 1 == 1 { square } else { 1.0 };
-        (square, bits) = (square * square, bits >> 1);
+        square *= square;
+        bits >>= 1;
     }
     match result {
         _ if !result.is_normal() => libm::pow(base, exponent),
@@ -120,14 +122,12 @@ fn parse_integer(a: &Arguments<'_>) -> Result<Value> {
         .ok_or_else(|| invalid(1, "the base must be from 2 to 62"))?;
     // Above base 36, the capital letters follow the small ones.
     let digit = |c: char| {
-        c.to_digit(36).map(|digit| {
-            (digit
-                + if base > 36 && c.is_ascii_uppercase() {
-                    26
-                } else {
-                    0
-                }) as u8
-        })
+        let offset = if base > 36 && c.is_ascii_uppercase() {
+            26
+        } else {
+            0
+        };
+        c.to_digit(36).map(|digit| (digit + offset) as u8)
     };
     let digits: Option<Vec<u8>> = text
         .strip_prefix(['-', '+'])
@@ -149,13 +149,13 @@ fn parse_integer(a: &Arguments<'_>) -> Result<Value> {
     let integer = digits
         .filter(|digits| !digits.is_empty())
         .and_then(|digits| BigInt::from_radix_be(sign, &digits, base));
-    Ok(Number::from_integer(integer.ok_or_else(|| {
-        invalid(
+    let Some(integer) = integer else {
+        return Err(invalid(
             0,
             format!("{} is not an integer in base {base}", quoted(text)),
-        )
-    })?)?
-    .into())
+        ));
+    };
+    Ok(Number::from_integer(integer)?.into())
 }
 
 fn range(a: &Arguments<'_>) -> Result<Value> {
@@ -183,7 +183,8 @@ fn range(a: &Arguments<'_>) -> Result<Value> {
     if to_go(start).is_lt() {
         return Err(invalid(2, "the step leads away from the end"));
     }
-    let (mut elements, mut next) = (Vec::new(), start.clone());
+    let mut elements = Vec::new();
+    let mut next = start.clone();
     while to_go(&next).is_gt() {
         if elements.len() == LONGEST_RANGE {
             return fail(format!("a range has at most {LONGEST_RANGE} elements"));

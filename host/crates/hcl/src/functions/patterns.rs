@@ -47,7 +47,8 @@ fn matches<'t>(
     text: &'t str,
 ) -> Result<impl Iterator<Item = Result<Captures<'t>>>> {
     a.budget().spend(pattern.effort(text.len()) / UNIT_BYTES)?;
-    let (mut overshoot, mut start) = (None, 0);
+    let mut overshoot = None;
+    let mut start = 0;
     Ok(pattern
         .regex
         .captures_iter(text)
@@ -138,7 +139,9 @@ fn first_match(a: &Arguments<'_>) -> Result<Value> {
 
 fn all_matches(a: &Arguments<'_>) -> Result<Value> {
     let pattern = compile(a, a.text(0)?, 0)?;
-    let (shape, mut elements, mut size) = (Shape::of(&pattern)?, Vec::new(), 0);
+    let shape = Shape::of(&pattern)?;
+    let mut elements = Vec::new();
+    let mut size = 0;
     for found in matches(a, &pattern, a.text(1)?)? {
         let element = shape.value(a, &found?)?;
         size += element.size();
@@ -150,7 +153,9 @@ fn all_matches(a: &Arguments<'_>) -> Result<Value> {
 
 /// A search between slashes is a pattern.
 fn replace(a: &Arguments<'_>) -> Result<Value> {
-    let (text, search, by) = (a.text(0)?, a.text(1)?, a.text(2)?);
+    let text = a.text(0)?;
+    let search = a.text(1)?;
+    let by = a.text(2)?;
     let Some(source) = search
         .strip_prefix('/')
         .and_then(|search| search.strip_suffix('/'))
@@ -159,8 +164,10 @@ fn replace(a: &Arguments<'_>) -> Result<Value> {
             .fit_text(text.matches(search).count().saturating_mul(by.len()))?;
         return Ok(Value::string(text.replace(search, by)));
     };
-    let (pattern, references) = (compile(a, source, 1)?, by.matches('$').count());
-    let (mut result, mut copied) = (String::new(), 0);
+    let pattern = compile(a, source, 1)?;
+    let references = by.matches('$').count();
+    let mut result = String::new();
+    let mut copied = 0;
     for found in matches(a, &pattern, text)? {
         let found = found?;
         let whole = found.get_match();

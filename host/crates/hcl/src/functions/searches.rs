@@ -93,7 +93,9 @@ fn matches<'a>(
 }
 
 fn contains(a: &Arguments<'_>) -> Result<Value> {
-    let (collection, elements, wanted) = (a.value(0)?, a.elements(0)?, a.value(1)?);
+    let collection = a.value(0)?;
+    let elements = a.elements(0)?;
+    let wanted = a.value(1)?;
     if wanted.is_null() && !a.evaluator.has(Revision::NullArguments) {
         return Err(invalid(
             1,
@@ -154,7 +156,8 @@ fn coalesce_list(a: &Arguments<'_>) -> Result<Value> {
 
 /// The index wraps around, and a negative one counts from the end.
 fn wrapped<'t, T>(a: &Arguments<'_>, all: &'t [T]) -> Result<&'t T> {
-    let (index, length) = (a.integer(1)?, all.len() as i64);
+    let index = a.integer(1)?;
+    let length = all.len() as i64;
     let element = index
         .checked_rem_euclid(length)
         .and_then(|position| all.get(usize::try_from(position).ok()?))
@@ -203,7 +206,9 @@ fn length(a: &Arguments<'_>) -> Result<Value> {
 
 fn match_keys(a: &Arguments<'_>) -> Result<Value> {
     let ty = a.unified([a.ty(1)?, a.ty(2)?])?;
-    let (values, keys, wanted) = (a.elements(0)?, a.converted(1, &ty)?, a.converted(2, &ty)?);
+    let values = a.elements(0)?;
+    let keys = a.converted(1, &ty)?;
+    let wanted = a.converted(2, &ty)?;
     if values.len() != a.elements(1)?.len() {
         return Err(invalid(1, "there must be as many keys as values"));
     }

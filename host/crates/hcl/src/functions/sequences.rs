@@ -37,12 +37,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
 ];
 
 fn chunks(a: &Arguments<'_>) -> Result<Value> {
-    let (ty, size) = (
-        a.ty(0)?,
-        Some(a.count(1)?)
-            .filter(|size| *size > 0)
-            .unwrap_or(usize::MAX),
-    );
+    let ty = a.ty(0)?;
+    let size = match a.count(1)? {
+        0 => usize::MAX,
+        size => size,
+    };
     Ok(Value::list(
         ty.clone(),
         a.elements(0)?
@@ -124,7 +123,8 @@ fn distinct(a: &Arguments<'_>) -> Result<Value> {
 
 fn flatten(a: &Arguments<'_>) -> Result<Value> {
     a.elements(0)?;
-    let (mut leaves, mut marks) = (Vec::new(), Marks::NONE);
+    let mut leaves = Vec::new();
+    let mut marks = Marks::NONE;
     let is_known = collect_leaves(a.value(0)?, &mut leaves, &mut marks);
     Ok(if is_known {
         Value::tuple(leaves)
@@ -165,7 +165,8 @@ fn reverse(a: &Arguments<'_>) -> Result<Value> {
 }
 
 fn cut<'t, T>(a: &Arguments<'_>, all: &'t [T]) -> Result<&'t [T]> {
-    let (start, end) = (a.count(1)?, a.count(2)?);
+    let start = a.count(1)?;
+    let end = a.count(2)?;
     let head = all.get(..end).ok_or_else(|| {
         invalid(
             2,

@@ -112,10 +112,8 @@ fn product(a: &Arguments<'_>) -> Result<Value> {
         let max_length = factors.iter().try_fold(1_usize, |product, factor| {
             product.checked_mul(factor.bounds().max_length?)
         });
-        let min_length = factors
-            .iter()
-            .all(|factor| factor.bounds().min_length > 0)
-            .into();
+        let has_rows = factors.iter().all(|factor| factor.bounds().min_length > 0);
+        let min_length = if has_rows { 1 } else { 0 };
         return Ok(Value::refined(
             ty,
             Refinement {

@@ -222,16 +222,15 @@ impl Function {
     ) -> Result<Value> {
         self.check_count(given.len())?;
         let pay = |value: &Value| {
+            let is_flat_rate = self.pays_itself && !value.ty().is_primitive();
             evaluator
                 .budget
-                .spend(if self.pays_itself && !value.ty().is_primitive() {
-                    1
-                } else {
-                    value.size()
-                })
+                .spend(if is_flat_rate { 1 } else { value.size() })
         };
-        let (mut values, mut marks, mut waits, mut is_untyped) =
-            (Vec::new(), Marks::NONE, false, false);
+        let mut values = Vec::new();
+        let mut marks = Marks::NONE;
+        let mut waits = false;
+        let mut is_untyped = false;
         for (index, (argument, parameter)) in given
             .iter()
             .zip(self.parameters.iter().chain(self.rest.iter().cycle()))
@@ -242,7 +241,8 @@ impl Function {
                 .prepare(argument, &mut marks, &evaluator.budget)
                 .map_err(|failure| failure.in_argument(index))?;
             if parameter.waits_for(&argument) {
-                (waits, is_untyped) = (true, is_untyped || argument.is_untyped());
+                waits = true;
+                is_untyped |= argument.is_untyped();
             }
             values.push(argument);
         }
@@ -283,10 +283,8 @@ impl Function {
         if given == needed || (given > needed && self.rest.is_some()) {
             return Ok(());
         }
-        let (at_least, plural) = (
-            if self.rest.is_some() { "at least " } else { "" },
-            if needed == 1 { "" } else { "s" },
-        );
+        let at_least = if self.rest.is_some() { "at least " } else { "" };
+        let plural = if needed == 1 { "" } else { "s" };
         fail(format!(
             "it takes {at_least}{needed} argument{plural}, not {given}"
         ))

@@ -73,7 +73,8 @@ fn graphemes(text: &str) -> Vec<&str> {
 }
 
 fn indent(a: &Arguments<'_>) -> Result<Value> {
-    let (spaces, text) = (a.count(0)?, a.text(1)?);
+    let spaces = a.count(0)?;
+    let text = a.text(1)?;
     let breaks = text.matches('\n').count();
     if breaks == 0 {
         return a.value(1).cloned();
@@ -85,13 +86,11 @@ fn indent(a: &Arguments<'_>) -> Result<Value> {
 }
 
 fn join(a: &Arguments<'_>) -> Result<Value> {
-    let (separator, texts) = (
-        a.text(0)?,
-        (1..a.values.len())
-            .map(|index| a.texts(index))
-            .collect::<Result<Vec<_>>>()?
-            .concat(),
-    );
+    let separator = a.text(0)?;
+    let texts = (1..a.values.len())
+        .map(|index| a.texts(index))
+        .collect::<Result<Vec<_>>>()?
+        .concat();
     a.budget().fit_text(
         separator
             .len()
@@ -101,7 +100,8 @@ fn join(a: &Arguments<'_>) -> Result<Value> {
 }
 
 fn split(a: &Arguments<'_>) -> Result<Value> {
-    let (separator, text) = (a.text(0)?, a.text(1)?);
+    let separator = a.text(0)?;
+    let text = a.text(1)?;
     let parts = || {
         text.split(separator)
             .filter(|part| !separator.is_empty() || !part.is_empty())
@@ -111,7 +111,8 @@ fn split(a: &Arguments<'_>) -> Result<Value> {
 }
 
 fn starts_with(a: &Arguments<'_>) -> Result<Value> {
-    let (text, prefix) = (a.value(0)?, a.text(1)?);
+    let text = a.value(0)?;
+    let prefix = a.text(1)?;
     let known = text.bounds().prefix;
     Ok(match text.as_str() {
         Some(text) => text.starts_with(prefix).into(),
@@ -121,7 +122,9 @@ fn starts_with(a: &Arguments<'_>) -> Result<Value> {
 }
 
 fn substring(a: &Arguments<'_>) -> Result<Value> {
-    let (text, offset, length) = (a.text(0)?, a.integer(1)?, a.integer(2)?);
+    let text = a.text(0)?;
+    let offset = a.integer(1)?;
+    let length = a.integer(2)?;
     let start = usize::try_from(offset).unwrap_or_else(|_| {
         text.graphemes(true)
             .count()

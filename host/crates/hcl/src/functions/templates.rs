@@ -35,7 +35,8 @@ fn inside<T>(a: &Arguments<'_>, result: std::result::Result<T, Diagnostic>) -> R
 }
 
 fn load(a: &Arguments<'_>) -> Result<Rc<Expression>> {
-    let (path, cache) = (files::path(a)?, &a.evaluator.caches.templates);
+    let path = files::path(a)?;
+    let cache = &a.evaluator.caches.templates;
     if let Some(template) = cache.borrow().get(&path) {
         a.evaluator.note_file_use();
         return Ok(template.clone());

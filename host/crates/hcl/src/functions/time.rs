@@ -72,7 +72,8 @@ fn compared(a: &Arguments<'_>, index: usize) -> Result<Time> {
 }
 
 fn add(a: &Arguments<'_>) -> Result<Value> {
-    let (start, text) = (time(a, 0)?, a.text(1)?);
+    let start = time(a, 0)?;
+    let text = a.text(1)?;
     let end = parse_duration(text)
         .ok()
         .and_then(|nanoseconds| start.checked_add_signed(TimeDelta::nanoseconds(nanoseconds)));
@@ -93,15 +94,17 @@ fn zone(time: &Time, utc: &str, layout: &str) -> String {
 }
 
 fn format_date(a: &Arguments<'_>) -> Result<Value> {
-    let (mut rest, time, mut out) = (a.text(0)?, time(a, 1)?, String::new());
+    let mut rest = a.text(0)?;
+    let time = time(a, 1)?;
+    let mut out = String::new();
     a.budget().spend(rest.len())?;
     while let Some(first) = rest.chars().next() {
         if let Some(after) = rest.strip_prefix('\'') {
             rest = literal(after, &mut out)?;
             continue;
         }
-        let run;
-        (run, rest) = rest.split_at(rest.find(|c| c != first).unwrap_or(rest.len()));
+        let (run, after) = rest.split_at(rest.find(|c| c != first).unwrap_or(rest.len()));
+        rest = after;
         out += &if first.is_ascii_alphabetic() {
             field(run, &time)?
         } else {

@@ -89,9 +89,9 @@ impl Writer<'_> {
                     if index > 0 {
                         self.start_line(indent)?;
                     }
-                    match key.as_str().filter(|_| value.ty().is_mapping()) {
-                        Some(key) => self.entry(key, part, indent)?,
-                        None => self.after("- ", part, indent)?,
+                    match key.as_str() {
+                        Some(key) if value.ty().is_mapping() => self.entry(key, part, indent)?,
+                        _ => self.after("- ", part, indent)?,
                     }
                 }
             }
@@ -150,7 +150,8 @@ impl Writer<'_> {
     /// Without an indentation, the string is not folded.
     fn quoted(&mut self, text: &str, indent: Option<usize>) -> Result<()> {
         self.put('"');
-        let (mut characters, mut previous) = (text.chars().peekable(), ' ');
+        let mut characters = text.chars().peekable();
+        let mut previous = ' ';
         while let Some(c) = characters.next() {
             match (indent, characters.peek()) {
                 (Some(indent), Some(next))

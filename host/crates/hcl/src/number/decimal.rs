@@ -59,17 +59,19 @@ impl Decimal {
         // With one bit more than the precision, adding or subtracting one leads halfway to a
         // neighbour.
         let shift = number.precision + 1 - number.mantissa.bits();
-        let (middle, exponent) = (&number.mantissa << shift, number.exponent - shift as i64);
+        let middle = &number.mantissa << shift;
+        let exponent = number.exponent - shift as i64;
         let (upper, places) = expand(&(&middle + 1_u8), exponent);
         let padded =
             |mantissa: &BigUint| format!("{:0>1$}", expand(mantissa, exponent).0, upper.len());
-        let (lower, own) = (padded(&(&middle - 1_u8)), padded(&middle));
+        let lower = padded(&(&middle - 1_u8));
+        let own = padded(&middle);
         let length = |digits: &str| digits.trim_end_matches('0').len();
-        let (lower_length, upper_length, ties_to_it) = (length(&lower), length(&upper), shift > 1);
-        let (decimal, zeros) = (
-            Self::new(&own, places),
-            own.len() - own.trim_start_matches('0').len(),
-        );
+        let lower_length = length(&lower);
+        let upper_length = length(&upper);
+        let ties_to_it = shift > 1;
+        let decimal = Self::new(&own, places);
+        let zeros = own.len() - own.trim_start_matches('0').len();
         for (count, ((low, digit), high)) in
             (1..).zip(lower.bytes().zip(own.bytes()).zip(upper.bytes()))
         {

@@ -118,12 +118,10 @@ impl Number {
         let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));
         let digits = [whole, fraction].concat();
         let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
-        let Some(power) = power
-            .parse::<i32>()
-            .ok()
-            .filter(|_| is_number)
-            .map(i64::from)
-        else {
+        if !is_number {
+            return Ok(None);
+        }
+        let Ok(power) = power.parse::<i32>().map(i64::from) else {
             return Ok(None);
         };
         // A power that is far out of range is refused before it is computed.
@@ -323,10 +321,8 @@ impl Number {
     }
 
     pub(crate) fn divide(&self, other: &Self) -> Result<Self> {
-        let (negative, precision) = (
-            self.negative != other.negative,
-            self.precision.max(other.precision),
-        );
+        let negative = self.negative != other.negative;
+        let precision = self.precision.max(other.precision);
         if (self.is_zero() && other.is_zero()) || (self.infinite && other.infinite) {
             fail("zero cannot be divided by zero, nor infinity by infinity")
         } else if self.infinite || other.is_zero() {
@@ -366,7 +362,11 @@ impl Number {
     }
 
     pub fn compare(&self, other: &Self) -> Ordering {
-        let rank = |number: &Self| i8::from(number.infinite) * if number.negative { -1 } else { 1 };
+        let rank = |number: &Self| match (number.infinite, number.negative) {
+            (true, true) => -1_i8,
+            (false, _) => 0,
+            (true, false) => 1,
+        };
         let exponent = self.exponent.min(other.exponent);
         rank(self)
             .cmp(&rank(other))

@@ -193,12 +193,11 @@ impl<'e> Uses<'e> {
             ExpressionKind::Tuple(parts) | ExpressionKind::Template(parts) => self.all(parts),
             ExpressionKind::Object(items) | ExpressionKind::JsonObject(items) => {
                 for Item { key, value } in items {
-                    self.all(
-                        [key]
-                            .into_iter()
-                            .filter(|key| !matches!(key.kind, ExpressionKind::Variable(_)))
-                            .chain([value]),
-                    );
+                    // A key that is a bare name stands for itself, and not for a variable.
+                    if !matches!(key.kind, ExpressionKind::Variable(_)) {
+                        self.visit(key);
+                    }
+                    self.visit(value);
                 }
             }
             ExpressionKind::Interpolation(inner)
@@ -208,11 +207,10 @@ impl<'e> Uses<'e> {
                 self.visit(inner);
             }
             ExpressionKind::Call(call) => self.call(call),
-            ExpressionKind::Operation(first, rest) => self.all(
-                [&**first]
-                    .into_iter()
-                    .chain(rest.iter().map(|(_, operand)| operand)),
-            ),
+            ExpressionKind::Operation(first, rest) => {
+                self.visit(first);
+                self.all(rest.iter().map(|(_, operand)| operand));
+            }
             ExpressionKind::Conditional(choice) => {
                 self.all([&choice.condition, &choice.then, &choice.otherwise])
             }

@@ -167,7 +167,8 @@ impl Parser<'_> {
                 "a label or `{`"
             })?);
         }
-        let (start, opening) = (self.at, self.here());
+        let start = self.at;
+        let opening = self.here();
         self.advance(1);
         let content = if self.skip_lines() || self.rest().starts_with('}') {
             self.lines()?

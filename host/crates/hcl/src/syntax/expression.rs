@@ -114,7 +114,8 @@ impl Parser<'_> {
         } else if self.take("!") {
             ExpressionKind::Not(self.nested(Self::unary)?.into())
         } else {
-            let (term, steps) = (self.term()?, self.steps()?);
+            let term = self.term()?;
+            let steps = self.steps()?;
             if steps.is_empty() {
                 return Ok(term);
             }
@@ -151,7 +152,8 @@ impl Parser<'_> {
     }
 
     fn number(&mut self) -> Parsed<Number> {
-        let (start, rest) = (self.at, self.rest());
+        let start = self.at;
+        let rest = self.rest();
         let text = rest
             .get(..number_length(rest.as_bytes()))
             .unwrap_or_default();
@@ -347,7 +349,8 @@ impl Parser<'_> {
     }
 
     fn after_dot(&mut self) -> Parsed<StepKind> {
-        let (start, rest) = (self.start(), self.rest());
+        let start = self.start();
+        let rest = self.rest();
         if !rest.starts_with(|c: char| c.is_ascii_digit()) {
             return self
                 .identifier("the name of an attribute")
@@ -370,7 +373,8 @@ impl Parser<'_> {
 /// The length of the digits, dots and exponents at the start, without dots at the end. So `0.e1` is
 /// one number, and `1...` is not.
 pub(crate) fn number_length(bytes: &[u8]) -> usize {
-    let (mut at, mut length) = (0, 0);
+    let mut at = 0;
+    let mut length = 0;
     loop {
         at += match bytes.get(at..).unwrap_or_default() {
             [b'.', ..] => {

@@ -138,7 +138,8 @@ impl<'t> Reader<'t> {
             return Err(self.expected("a key in quotes"));
         }
         let start = self.at - 1;
-        let (key, key_span) = (self.string()?, self.origin.span(start, self.at));
+        let key = self.string()?;
+        let key_span = self.origin.span(start, self.at);
         if self.take(":") {
             Ok(Property {
                 key,

@@ -121,7 +121,10 @@ fn blocks(
     found: &mut Vec<Block>,
 ) -> Parsed<()> {
     if labels.len() == count {
-        for inside in alternatives(node).iter().filter(|_| !is_null(node)) {
+        if is_null(node) {
+            return Ok(());
+        }
+        for inside in alternatives(node) {
             found.push(Block {
                 kind: kind.clone(),
                 labels: labels.to_vec(),

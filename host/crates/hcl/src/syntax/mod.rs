@@ -36,10 +36,9 @@ pub fn parse(file: FileId, text: &str) -> Result<Body, Diagnostic> {
     let mut parser = Parser::new(text, Origin::File(file))?;
     // A comment in the first line would hide the whole file, and a plan would destroy all that it
     // declares.
-    if let Some(at) = text
-        .trim_end()
-        .find('\r')
-        .filter(|_| !text.trim_end().contains('\n'))
+    let trimmed = text.trim_end();
+    if let Some(at) = trimmed.find('\r')
+        && !trimmed.contains('\n')
     {
         let error = Diagnostic::error(
             "hcl.syntax",

@@ -46,13 +46,13 @@ impl Parser<'_> {
     /// What follows `<<`.
     pub(super) fn heredoc(&mut self, start: usize) -> Parsed<ExpressionKind> {
         let is_indented = self.rest().starts_with('-');
-        self.advance(is_indented.into());
+        self.advance(if is_indented { 1 } else { 0 });
         let marker = leading_identifier(self.rest());
         self.advance(marker.len());
-        let line_break = self
-            .line_break()
-            .filter(|_| !marker.is_empty())
-            .ok_or_else(|| self.expected("a name and a line break after `<<`"))?;
+        let line_break = match self.line_break() {
+            Some(length) if !marker.is_empty() => length,
+            _ => return Err(self.expected("a name and a line break after `<<`")),
+        };
         self.advance(line_break);
         let mut pieces = self.pieces(start, End::Marker(marker))?;
         if is_indented {
@@ -63,8 +63,10 @@ impl Parser<'_> {
 
     fn pieces(&mut self, opening: usize, end: End<'_>) -> Parsed<Pieces> {
         let opening = self.span_from(opening);
-        let (mut pieces, mut strips, mut starts_line, mut depth) =
-            (Pieces::new(), false, true, 0_usize);
+        let mut pieces = Pieces::new();
+        let mut strips = false;
+        let mut starts_line = true;
+        let mut depth = 0_usize;
         while !self.take_end(end, starts_line, opening)? {
             let start = self.at;
             let piece = if starts_sequence(self.rest()) {
@@ -73,9 +75,9 @@ impl Parser<'_> {
                 {
                     text.truncate(text.trim_end().len());
                 }
-                let piece;
-                (piece, strips) =
+                let (piece, ends_with_tilde) =
                     self.deeper_by(depth, |parser| parser.with_lines(false, Self::sequence))?;
+                strips = ends_with_tilde;
                 starts_line = false;
                 piece
             } else {
@@ -124,7 +126,10 @@ impl Parser<'_> {
             }
             End::Marker(_) => None,
         };
-        Ok(length.map(|length| self.advance(length)).is_some())
+        if let Some(length) = length {
+            self.advance(length);
+        }
+        Ok(length.is_some())
     }
 
     /// Reads up to the next sequence, or to the end of the line or the string.
@@ -221,23 +226,23 @@ fn starts_sequence(text: &str) -> bool {
 /// Removes the indentation that all lines have, except those that are blank. A line whose start `~`
 /// has joined to the last is none.
 fn unindent(pieces: &mut Pieces) {
-    let (mut lines, mut least, mut starts_line) = (Vec::new(), usize::MAX, true);
+    let mut lines = Vec::new();
+    let mut least = usize::MAX;
+    let mut starts_line = true;
     for (piece, _) in pieces {
         let Piece::Text(text) = piece else {
-            least = if std::mem::take(&mut starts_line) {
-                0
-            } else {
-                least
-            };
+            if starts_line {
+                least = 0;
+            }
+            starts_line = false;
             continue;
         };
         let ends_line = text.ends_with('\n');
-        if std::mem::replace(&mut starts_line, ends_line)
-            && !(ends_line && text.trim_start().is_empty())
-        {
+        if starts_line && !(ends_line && text.trim_start().is_empty()) {
             least = least.min(text.chars().take_while(|c| c.is_whitespace()).count());
             lines.push(text);
         }
+        starts_line = ends_line;
     }
     for line in lines {
         *line = line.chars().skip(least).collect();
@@ -263,7 +268,8 @@ type Remaining = std::iter::Peekable<std::vec::IntoIter<(Piece, Span)>>;
 
 /// Reads up to a piece that ends a directive, and returns that too.
 fn nest(pieces: &mut Remaining) -> Parsed<(ExpressionKind, Option<(Piece, Span)>)> {
-    let (mut parts, mut is_plain) = (Vec::new(), true);
+    let mut parts = Vec::new();
+    let mut is_plain = true;
     let closing = loop {
         let Some((piece, mut span)) = pieces.next() else {
             break None;

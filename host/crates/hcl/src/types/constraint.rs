@@ -294,11 +294,11 @@ impl Constraint {
                         field.default.is_none()
                             || converted_type(element, &field.constraint.ty, budget).is_some()
                     };
-                    match if let Type::Object(given) = ty {
-                        given.get(name)
-                    } else {
-                        ty.element().filter(fits)
-                    } {
+                    let given = match ty {
+                        Type::Object(given) => given.get(name),
+                        _ => ty.element().filter(fits),
+                    };
+                    match given {
                         Some(given) => attributes
                             .push((name.clone(), field.constraint.complete_type(given, budget)?)),
                         None if field.default.is_some() => {
@@ -363,7 +363,8 @@ impl Field {
 
     /// Like [`Field::complete`], but also converts the value.
     fn apply(&self, given: Option<&Value>, evaluator: &Evaluator<'_>) -> Option<Result<Value>> {
-        let (constraint, budget) = (&self.constraint, &evaluator.budget);
+        let constraint = &self.constraint;
+        let budget = &evaluator.budget;
         Some(match given {
             Some(given) if given.is_known() && !given.is_null() => {
                 constraint.apply(given, evaluator)

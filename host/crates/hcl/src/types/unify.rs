@@ -77,7 +77,10 @@ fn as_collection(types: &[&Type], budget: &Budget) -> Option<Type> {
     let parts: Vec<&Type> = types.iter().flat_map(|ty| ty.parts()).collect();
     // `[]` and `{}` do not stand for collections of `any`, which would make the other side lose its
     // type.
-    let element = unify(&parts, budget).filter(|_| !parts.is_empty())?;
+    let element = unify(&parts, budget)?;
+    if parts.is_empty() {
+        return None;
+    }
     let unified = match types.first()? {
         Type::Object(_) => Type::map(element),
         first => first.with_element(element),

@@ -117,7 +117,8 @@ impl Encoding {
 fn run_lengths(lengths: &[usize]) -> Vec<Symbol> {
     let mut symbols = Vec::new();
     for run in lengths.chunk_by(usize::eq) {
-        let (length, mut left) = (run[0], run.len());
+        let length = run[0];
+        let mut left = run.len();
         while left > 0 {
             let (number, least, width) = match (length, left) {
                 (0, 11..) => (18, 11, 7),
@@ -147,10 +148,12 @@ impl Bits {
     fn write(&mut self, fields: impl IntoIterator<Item = Field>) {
         let (bits, count) = &mut self.pending;
         for (value, width) in fields {
-            (*bits, *count) = (*bits | value << *count, *count + width);
+            *bits |= value << *count;
+            *count += width;
             while *count >= 8 {
                 self.bytes.push(*bits as u8);
-                (*bits, *count) = (*bits >> 8, *count - 8);
+                *bits >>= 8;
+                *count -= 8;
             }
         }
     }
@@ -162,18 +165,17 @@ impl Bits {
     }
 
     pub(super) fn block(&mut self, pieces: &[Piece], text: Option<&[u8]>) {
-        let mut symbols = Vec::from_iter(pieces.iter().copied().map(Symbol::of));
+        let mut symbols: Vec<_> = pieces.iter().copied().map(Symbol::of).collect();
         symbols.push((Symbol::plain(END_OF_BLOCK), None));
-        let (main, distances) = (
-            symbols.iter().map(|pair| pair.0),
-            symbols.iter().filter_map(|pair| pair.1),
-        );
+        let main = symbols.iter().map(|(symbol, _)| *symbol);
+        let distances = symbols.iter().filter_map(|(_, distance)| *distance);
         let extra: usize = main
             .clone()
             .chain(distances.clone())
             .map(|symbol| symbol.extra.1)
             .sum();
-        let (main, distances) = (count(main), count(distances));
+        let main = count(main);
+        let distances = count(distances);
         let cost = |encoding: &Encoding| {
             let header: usize = encoding.header.iter().map(|(_, width)| width).sum();
             header + encoding.main.cost(&main) + encoding.distances.cost(&distances) + extra

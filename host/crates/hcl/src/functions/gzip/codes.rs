@@ -10,10 +10,13 @@ pub(super) struct Code {
 
 impl Code {
     pub(super) fn with_lengths(lengths: Vec<usize>) -> Self {
-        let mut symbols = Vec::from_iter((0..lengths.len()).filter(|symbol| lengths[*symbol] > 0));
+        let mut symbols: Vec<usize> = (0..lengths.len())
+            .filter(|symbol| lengths[*symbol] > 0)
+            .collect();
         symbols.sort_by_key(|symbol| lengths[*symbol]);
         // The next word is kept in the highest bits.
-        let (mut words, mut next) = (vec![0; lengths.len()], 0_u16);
+        let mut words = vec![0; lengths.len()];
+        let mut next = 0_u16;
         for symbol in symbols {
             words[symbol] = next.reverse_bits().into();
             next = next.wrapping_add(1 << (16 - lengths[symbol]));
@@ -25,16 +28,20 @@ impl Code {
     /// comes before a symbol, and a lower symbol before a higher one.
     pub(super) fn optimal(counts: &[usize], longest: usize) -> Self {
         let symbols = counts.iter().enumerate().filter(|(_, count)| **count > 0);
-        let symbols = Vec::from_iter(symbols.map(|(symbol, count)| (*count, Some(symbol))));
+        let symbols: Vec<_> = symbols
+            .map(|(symbol, count)| (*count, Some(symbol)))
+            .collect();
         let mut rows: Vec<Vec<(usize, Option<usize>)>> = Vec::new();
         for _ in 0..symbols.len().saturating_sub(1).clamp(1, longest) {
             let pairs = rows.last().into_iter().flat_map(|row| row.as_chunks().0);
-            let mut row = Vec::from_iter(pairs.map(|[a, b]| (a.0 + b.0, None)));
+            let mut row: Vec<(usize, Option<usize>)> =
+                pairs.map(|[a, b]| (a.0 + b.0, None)).collect();
             row.extend(&symbols);
             row.sort_unstable();
             rows.push(row);
         }
-        let (mut lengths, mut wanted) = (vec![0; counts.len()], 2 * symbols.len().max(2) - 2);
+        let mut lengths = vec![0; counts.len()];
+        let mut wanted = 2 * symbols.len().max(2) - 2;
         for row in rows.iter().rev() {
             for (_, symbol) in row.iter().take(std::mem::take(&mut wanted)) {
                 match symbol {

@@ -32,7 +32,10 @@ impl Piece {
 /// Passes on the pieces of each block, and its text if that may be stored uncompressed.
 pub(super) fn for_each_block(text: &[u8], mut emit: impl FnMut(&[Piece], Option<&[u8]>)) {
     let finder = Finder::new(text);
-    let (mut pieces, mut start, mut at, mut ahead) = (Vec::new(), 0, 0, None);
+    let mut pieces = Vec::new();
+    let mut start = 0;
+    let mut at = 0;
+    let mut ahead = None;
     while at < text.len() {
         let mut piece: Piece = ahead.take().unwrap_or_else(|| finder.best(at));
         if (SHORTEST..CONVINCING).contains(&piece.length()) {
@@ -42,7 +45,8 @@ pub(super) fn for_each_block(text: &[u8], mut emit: impl FnMut(&[Piece], Option<
             }
         }
         pieces.push(piece);
-        let (end, is_full) = (at + piece.length(), pieces.len() == PIECES_IN_BLOCK);
+        let end = at + piece.length();
+        let is_full = pieces.len() == PIECES_IN_BLOCK;
         if is_full || end == text.len() {
             let is_at_hand = start >= finder.horizon(if is_full { at + 1 } else { end });
             emit(&pieces, is_at_hand.then(|| &text[start..end]));
@@ -92,7 +96,8 @@ impl<'t> Finder<'t> {
         };
         let mut best = Piece::Byte(self.text[at]);
         for from in std::iter::successors(before(&at), before).take(CANDIDATES) {
-            let (source, distance) = (&self.text[from..], at - from);
+            let source = &self.text[from..];
+            let distance = at - from;
             if source.get(best.length()) != wanted.get(best.length()) {
                 continue;
             }
@@ -101,7 +106,12 @@ impl<'t> Finder<'t> {
                 .zip(wanted)
                 .take_while(|(a, b)| a == b)
                 .count();
-            if length > best.length() && length >= SHORTEST + usize::from(distance > NEARBY) {
+            let shortest = if distance > NEARBY {
+                SHORTEST + 1
+            } else {
+                SHORTEST
+            };
+            if length > best.length() && length >= shortest {
                 best = Piece::Copy { length, distance };
                 if length >= SUFFICIENT {
                     break;

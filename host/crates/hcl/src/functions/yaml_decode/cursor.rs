@@ -46,8 +46,8 @@ impl<'t> Cursor<'t> {
 
     /// Moves on within the line.
     pub(super) fn take(&mut self, bytes: usize) -> &'t str {
-        let taken;
-        (taken, self.rest) = self.rest.split_at_checked(bytes).unwrap_or((self.rest, ""));
+        let (taken, rest) = self.rest.split_at_checked(bytes).unwrap_or((self.rest, ""));
+        self.rest = rest;
         self.column += taken.chars().count();
         taken
     }
@@ -57,7 +57,9 @@ impl<'t> Cursor<'t> {
     }
 
     fn take_char(&mut self) -> Option<char> {
-        self.peek().inspect(|c| _ = self.take(c.len_utf8()))
+        let c = self.peek()?;
+        self.take(c.len_utf8());
+        Some(c)
     }
 
     pub(super) fn eat(&mut self, wanted: char) -> bool {
@@ -71,7 +73,8 @@ impl<'t> Cursor<'t> {
         } else {
             found.len_utf8()
         });
-        (self.line, self.column) = (self.line + 1, 0);
+        self.line += 1;
+        self.column = 0;
         Some(if found < '\u{2028}' { '\n' } else { found })
     }
 
@@ -92,7 +95,8 @@ impl<'t> Cursor<'t> {
 
     /// Skips white space. Returns the blanks in the present line, and the line breaks.
     fn gap(&mut self, margin: usize) -> Result<(&'t str, String)> {
-        let (blanks, mut breaks) = (self.take_while(is_blank), String::new());
+        let blanks = self.take_while(is_blank);
+        let mut breaks = String::new();
         while let Some(found) = self.line_break() {
             breaks.push(found);
             if self
@@ -109,7 +113,9 @@ impl<'t> Cursor<'t> {
     /// A scalar without quotes, and whether a line break follows it. `margin` is the first column
     /// that is inside the enclosing block.
     pub(super) fn plain(&mut self, margin: usize, in_flow: bool) -> Result<(String, bool)> {
-        let (mut text, mut blanks, mut breaks) = (String::new(), "", String::new());
+        let mut text = String::new();
+        let mut blanks = "";
+        let mut breaks = String::new();
         loop {
             let mut word = String::new();
             while !(self.is_gap_at(0)
@@ -139,7 +145,8 @@ impl<'t> Cursor<'t> {
     }
 
     pub(super) fn quoted(&mut self) -> Result<String> {
-        let (quote, mut text) = (self.take_char(), String::new());
+        let quote = self.take_char();
+        let mut text = String::new();
         loop {
             let (blanks, breaks) = self.gap(0)?;
             text += if breaks.is_empty() {
@@ -186,7 +193,8 @@ impl<'t> Cursor<'t> {
     /// A scalar that starts with `|` or `>`.
     pub(super) fn block(&mut self, margin: usize) -> Result<String> {
         let folds = self.take_char() == Some('>');
-        let (mut chomping, mut indent) = (None, None);
+        let mut chomping = None;
+        let mut indent = None;
         loop {
             match self.peek() {
                 Some(sign @ ('+' | '-')) if chomping.is_none() => chomping = Some(sign),
@@ -200,9 +208,11 @@ impl<'t> Cursor<'t> {
             self.take(1);
         }
         self.finish_line()?;
-        let (mut text, mut breaks) = (String::new(), String::new());
+        let mut text = String::new();
+        let mut breaks = String::new();
         let widest = self.empty_lines(indent.unwrap_or(usize::MAX), &mut breaks)?;
-        let (indent, mut was_prose) = (indent.unwrap_or(widest.max(margin).max(1)), false);
+        let indent = indent.unwrap_or(widest.max(margin).max(1));
+        let mut was_prose = false;
         while self.column == indent && !self.rest.is_empty() {
             let is_prose = folds && !self.rest.starts_with(is_blank);
             text += if was_prose && is_prose {
@@ -211,7 +221,8 @@ impl<'t> Cursor<'t> {
                 &breaks
             };
             text += self.take_while(|c| !is_break(c));
-            (was_prose, breaks) = (is_prose, String::from_iter(self.line_break()));
+            was_prose = is_prose;
+            breaks = self.line_break().into_iter().collect();
             self.empty_lines(indent, &mut breaks)?;
         }
         match chomping {

@@ -129,7 +129,8 @@ impl<'r> Reader<'r> {
 
     /// The anchor of a node, and its tag without the standard prefix.
     fn properties(&mut self) -> Result<(Option<&'r str>, Option<String>)> {
-        let (mut anchor, mut tag) = (None, None);
+        let mut anchor = None;
+        let mut tag = None;
         loop {
             match self.peek() {
                 Token::Anchor(name) if anchor.is_none() => anchor = Some(*name),
@@ -149,13 +150,10 @@ impl<'r> Reader<'r> {
     fn node(&mut self, place: Place) -> Result<Value> {
         if let Token::Alias(name) = self.peek() {
             self.advance();
-            let value = self
-                .anchors
-                .get(name)
-                .filter(|_| !self.open.contains(&Some(name)));
-            return value
-                .cloned()
-                .map_or_else(|| malformed("an alias must refer to an earlier value"), Ok);
+            return match self.anchors.get(name) {
+                Some(value) if !self.open.contains(&Some(name)) => Ok(value.clone()),
+                _ => malformed("an alias must refer to an earlier value"),
+            };
         }
         let (anchor, tag) = self.properties()?;
         self.call.budget().fit_depth(self.open.len())?;

@@ -15,10 +15,8 @@ use crate::value::Value;
 
 /// `tag` lacks the standard prefix. It counts only if the text does not speak for itself.
 pub(super) fn resolve(text: &str, is_quoted: bool, tag: Option<&str>) -> Result<Value> {
-    let (string, misfit) = (
-        || Value::string(text),
-        || Failure::new("the value does not fit its tag"),
-    );
+    let string = || Value::string(text);
+    let misfit = || Failure::new("the value does not fit its tag");
     match tag {
         Some("str") => return Ok(string()),
         Some("binary") => return encodings::from_base64(text).map(|_| string()),

@@ -147,7 +147,10 @@ impl<'t> Lexer<'t> {
     fn token(&mut self) -> Result<Token<'t>> {
         let start = self.cursor;
         let is_outside = start.is_at_marker() || start.column == 0 && start.rest.starts_with('%');
-        let Some(first) = start.peek().filter(|_| !is_outside) else {
+        if is_outside {
+            return self.boundary();
+        }
+        let Some(first) = start.peek() else {
             return self.boundary();
         };
         self.close_blocks(start.column + 1);
@@ -160,7 +163,8 @@ impl<'t> Lexer<'t> {
             }
             ']' | '}' => {
                 self.drop_candidate()?;
-                (self.candidate, self.is_at_entry) = (self.brackets.pop().flatten(), false);
+                self.candidate = self.brackets.pop().flatten();
+                self.is_at_entry = false;
             }
             '|' | '>' if !self.in_flow() => {
                 self.drop_candidate()?;
@@ -232,8 +236,8 @@ impl<'t> Lexer<'t> {
                 style: Style::Quoted,
             },
             _ => {
-                let text;
-                (text, self.is_at_entry) = self.cursor.plain(self.margin(), self.in_flow())?;
+                let (text, ends_line) = self.cursor.plain(self.margin(), self.in_flow())?;
+                self.is_at_entry = ends_line;
                 Token::Scalar {
                     text,
                     style: Style::Plain,
@@ -296,8 +300,9 @@ impl<'t> Lexer<'t> {
         let directive = match name {
             "YAML" if self.cursor.take(3) == "1.1" => Token::VersionDirective,
             "TAG" if self.cursor.rest.starts_with('!') => {
-                let (handle, gap, prefix) =
-                    (self.handle(), self.cursor.take_while(is_blank), self.uri());
+                let handle = self.handle();
+                let gap = self.cursor.take_while(is_blank);
+                let prefix = self.uri();
                 if gap.is_empty() || prefix.is_empty() || !self.cursor.is_gap_at(0) {
                     return fail("`%TAG` needs a handle and a prefix");
                 }
