@@ -77,10 +77,10 @@ impl CommentGroup {
 
 /// The comments of a node, in the order of their positions.
 #[derive(Clone, Debug, Default)]
-pub struct Comments(Slot);
+pub struct Comments(CommentStorage);
 
 #[derive(Clone, Debug, Default)]
-enum Slot {
+enum CommentStorage {
     #[default]
     Empty,
     /// The node id under which the parser collects the comments until the end of the file.
@@ -101,13 +101,13 @@ impl PartialEq for Comments {
 impl Comments {
     /// A placeholder that the parser fills in at the end of the file.
     pub(crate) fn pending(number: u32) -> Self {
-        Self(Slot::Pending(number))
+        Self(CommentStorage::Pending(number))
     }
 
     /// The node id, if this is still a placeholder.
     pub(crate) fn pending_number(&self) -> Option<u32> {
         match self.0 {
-            Slot::Pending(number) => Some(number),
+            CommentStorage::Pending(number) => Some(number),
             _ => None,
         }
     }
@@ -115,7 +115,7 @@ impl Comments {
     /// All groups.
     pub fn groups(&self) -> &[CommentGroup] {
         match &self.0 {
-            Slot::Groups(groups) => groups,
+            CommentStorage::Groups(groups) => groups,
             _ => &[],
         }
     }
@@ -142,16 +142,16 @@ impl Comments {
     /// Replaces all groups.
     pub fn set(&mut self, groups: Vec<CommentGroup>) {
         self.0 = if groups.is_empty() {
-            Slot::Empty
+            CommentStorage::Empty
         } else {
-            Slot::Groups(Box::new(groups))
+            CommentStorage::Groups(Box::new(groups))
         };
     }
 
     /// Removes and returns all groups.
     pub fn take(&mut self) -> Vec<CommentGroup> {
         match std::mem::take(&mut self.0) {
-            Slot::Groups(groups) => *groups,
+            CommentStorage::Groups(groups) => *groups,
             _ => Vec::new(),
         }
     }

@@ -9,7 +9,7 @@ use crate::ast::*;
 
 impl<'a> Formatter<'a> {
     pub(super) fn struct_(&mut self, node: &'a Struct) {
-        let mut white = Whitespace::NO_BLANK;
+        let mut whitespace = Whitespace::NO_BLANK;
         let mut form_feed = self.form_feed();
         let commented = node
             .comments
@@ -20,9 +20,9 @@ impl<'a> Formatter<'a> {
             None if !commented => form_feed = Whitespace::BLANK | Whitespace::NO_OVERRIDE,
             None => {}
             Some(first) => {
-                let made = node.close.is_none_or(|close| close.space == Space::Unset);
-                if made || self.declaration_space(first) == Space::Unset {
-                    white |= Whitespace::NEWLINE | Whitespace::NO_OVERRIDE;
+                let is_generated = node.close.is_none_or(|close| close.space == Space::Unset);
+                if is_generated || self.declaration_space(first) == Space::Unset {
+                    whitespace |= Whitespace::NEWLINE | Whitespace::NO_OVERRIDE;
                 }
             }
         }
@@ -31,18 +31,18 @@ impl<'a> Formatter<'a> {
         }
         self.operator("{");
         let line = self.printer.line;
-        self.request(white | form_feed | Whitespace::INDENT);
+        self.request(whitespace | form_feed | Whitespace::INDENT);
         self.printer.brace_on_line = true;
         self.declarations(&node.declarations);
         self.request(Whitespace::UNINDENT);
-        let mut white = Whitespace::NO_BLANK;
+        let mut whitespace = Whitespace::NO_BLANK;
         if self.printer.line != line {
-            white |= Whitespace::NEWLINE;
+            whitespace |= Whitespace::NEWLINE;
             if !matches!(self.printer.last, LastToken::Operator("}" | "]")) {
-                white |= Whitespace::NO_OVERRIDE;
+                whitespace |= Whitespace::NO_OVERRIDE;
             }
         }
-        self.request(white);
+        self.request(whitespace);
         if let Some(place) = node.close {
             self.printer.place(place);
         }
@@ -66,18 +66,18 @@ impl<'a> Formatter<'a> {
     }
 
     pub(super) fn list(&mut self, node: &'a List) {
-        let mut white = Whitespace::NO_BLANK | Whitespace::INDENT;
+        let mut whitespace = Whitespace::NO_BLANK | Whitespace::INDENT;
         let commented = node
             .comments
             .groups()
             .iter()
             .any(|group| group.position == 1);
         if node.elements.is_empty() && !commented {
-            white |= Whitespace::BLANK | Whitespace::NO_OVERRIDE;
+            whitespace |= Whitespace::BLANK | Whitespace::NO_OVERRIDE;
         }
         self.printer.place(node.open);
         self.operator("[");
-        self.request(white);
+        self.request(whitespace);
         self.elements(node);
         self.request(Whitespace::TRAILING_COMMA | Whitespace::NO_BLANK);
         self.visit_comments(self.current.position);

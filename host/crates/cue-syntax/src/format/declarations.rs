@@ -100,12 +100,12 @@ impl<'a> Formatter<'a> {
                 },
                 _ => false,
             };
-            let white = if next_is_long {
+            let whitespace = if next_is_long {
                 self.form_feed()
             } else {
                 self.current.outer_separator
             };
-            self.request(white);
+            self.request(whitespace);
         }
         if let Some(declaration) = ellipsis {
             if !is_first {
@@ -124,8 +124,8 @@ impl<'a> Formatter<'a> {
         self.visit_comments(0);
         self.operator("...");
         self.leave();
-        let white = self.current.outer_separator;
-        self.request(white);
+        let whitespace = self.current.outer_separator;
+        self.request(whitespace);
     }
 
     fn separate_declarations(
@@ -140,8 +140,8 @@ impl<'a> Formatter<'a> {
         };
         let differs = previous_nesting == 0 || next_nesting != previous_nesting;
         if self.current.outer_separator == Whitespace::NEWLINE && differs {
-            let white = self.form_feed();
-            self.request(white);
+            let whitespace = self.form_feed();
+            self.request(whitespace);
         }
         if has_comments(next) {
             match previous {
@@ -167,10 +167,10 @@ impl<'a> Formatter<'a> {
         let keeps_braces = braces && (!self.format.simplify || commented);
         let inner_commented = !inner.comments.is_empty() || field_has_label_comments(inner);
         let attributes = !field.attributes.is_empty() || !inner.attributes.is_empty();
-        let made = label_space(&field.label) == Space::Unset
+        let is_generated = label_space(&field.label) == Space::Unset
             && !(self.format.simplify && is_regular(field))
             && braces;
-        (!keeps_braces && !inner_commented && !attributes && !made).then_some(&**inner)
+        (!keeps_braces && !inner_commented && !attributes && !is_generated).then_some(&**inner)
     }
 
     pub(super) fn declaration(&mut self, declaration: &'a Declaration) {

@@ -52,7 +52,7 @@ impl<'a> Formatter<'a> {
 
     /// Whether an expression begins a line of the source.
     fn begins_line(&self, expression: &Expression) -> bool {
-        self.printer.one_line == 0 && self.leading_space(expression) >= Space::Newline
+        self.printer.single_line_depth == 0 && self.leading_space(expression) >= Space::Newline
     }
 
     pub(super) fn expression(&mut self, expression: &'a Expression) {
@@ -229,7 +229,7 @@ impl<'a> Formatter<'a> {
         let multi_line = crate::literal::multi_line_indent(&first.text, &last.text).is_some();
         self.piece(first);
         if !multi_line {
-            self.printer.one_line += 1;
+            self.printer.single_line_depth += 1;
         }
         let mut previous = first;
         for (expression, piece) in node.expressions.iter().zip(rest) {
@@ -247,7 +247,7 @@ impl<'a> Formatter<'a> {
             previous = piece;
         }
         if !multi_line {
-            self.printer.one_line -= 1;
+            self.printer.single_line_depth -= 1;
         }
         self.leave();
     }
@@ -267,7 +267,7 @@ impl<'a> Formatter<'a> {
             SelectorName::Identifier(name) => (&name.comments, name.space),
             SelectorName::String(name) => (&name.comments, name.space),
         };
-        let on_next_line = self.printer.one_line == 0 && space >= Space::Newline;
+        let on_next_line = self.printer.single_line_depth == 0 && space >= Space::Newline;
         self.request(if on_next_line {
             Whitespace::INDENT | Whitespace::FORM_FEED
         } else {

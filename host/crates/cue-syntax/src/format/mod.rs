@@ -59,7 +59,7 @@ pub fn format_expression(expression: &Expression, text: &str, format: Format) ->
 /// The traversal state of one node: its unprinted comments, the current comment position and its
 /// separators.
 #[derive(Clone, Copy)]
-struct Frame<'a> {
+struct NodeFrame<'a> {
     comments: &'a [CommentGroup],
     position: i8,
     /// The separator between this node's children: a newline, or a space if the node is on one
@@ -74,14 +74,14 @@ struct Formatter<'a> {
     text: &'a str,
     format: Format,
     printer: Printer,
-    stack: Vec<Frame<'a>>,
-    current: Frame<'a>,
+    stack: Vec<NodeFrame<'a>>,
+    current: NodeFrame<'a>,
     verbatim: Verbatim,
 }
 
 impl<'a> Formatter<'a> {
     fn new(text: &'a str, format: Format) -> Self {
-        let current = Frame {
+        let current = NodeFrame {
             comments: &[],
             position: 0,
             separator: Whitespace::NEWLINE,
@@ -103,8 +103,8 @@ impl<'a> Formatter<'a> {
         text.is_some_and(|text| !text.is_empty() && !text.contains('\n'))
     }
 
-    fn request(&mut self, white: Whitespace) {
-        self.printer.request(white);
+    fn request(&mut self, whitespace: Whitespace) {
+        self.printer.request(whitespace);
     }
 
     /// Prints an operator and advances the comment position.
@@ -130,7 +130,7 @@ impl<'a> Formatter<'a> {
     /// Pushes a frame without comments.
     fn push_frame(&mut self) {
         self.stack.push(self.current);
-        self.current = Frame {
+        self.current = NodeFrame {
             comments: &[],
             position: 0,
             separator: self.current.separator,

@@ -53,7 +53,7 @@ pub(super) enum LastToken {
 /// Writes tokens with the whitespace between them.
 pub(super) struct Printer {
     columns: Columns,
-    pub(super) allowed: Whitespace,
+    pub(super) requested: Whitespace,
     indents: Vec<Whitespace>,
     pub(super) indent: usize,
     column: usize,
@@ -67,7 +67,7 @@ pub(super) struct Printer {
     /// Whether a comment was written last.
     pub(super) in_comment: bool,
     /// The nesting depth of single-line interpolations, in which source line breaks are ignored.
-    pub(super) one_line: usize,
+    pub(super) single_line_depth: usize,
     /// Whether to skip layout and separate all tokens by single spaces, for comparing token
     /// streams.
     pub(super) tokens_only: bool,
@@ -98,7 +98,7 @@ impl Printer {
         Self {
             columns: Columns::new(),
             // Drop whitespace at the start of the file.
-            allowed: Whitespace::NO_OVERRIDE,
+            requested: Whitespace::NO_OVERRIDE,
             indents: Vec::new(),
             indent: 0,
             column: 1,
@@ -108,47 +108,47 @@ impl Printer {
             space_before: false,
             brace_on_line: false,
             in_comment: false,
-            one_line: 0,
+            single_line_depth: 0,
             tokens_only: false,
         }
     }
 
     pub(super) fn finish(mut self) -> String {
-        self.allowed = Whitespace::NEWLINE;
+        self.requested = Whitespace::NEWLINE;
         self.write_text("");
         self.columns.finish()
     }
 
     /// Adds to the whitespace requested before the next token.
-    pub(super) fn request(&mut self, white: Whitespace) {
-        self.allowed |= white;
+    pub(super) fn request(&mut self, whitespace: Whitespace) {
+        self.requested |= whitespace;
     }
 
     /// Merges the next token's source whitespace with the pending request and writes the result.
     pub(super) fn space(&mut self, space: Space) {
-        let space = if self.one_line > 0 && space >= Space::Newline {
+        let space = if self.single_line_depth > 0 && space >= Space::Newline {
             Space::Unset
         } else {
             space
         };
         if space == Space::Unset
-            || self.allowed.intersects(Whitespace::NO_OVERRIDE)
+            || self.requested.intersects(Whitespace::NO_OVERRIDE)
             || self.tokens_only
         {
             return;
         }
         let mut requested = match space {
-            Space::None => self.allowed.difference(Whitespace::BREAKS),
-            Space::Blank => self.allowed.difference(Whitespace::BREAKS) | Whitespace::BLANK,
-            Space::Newline => self.allowed | Whitespace::NEWLINE,
-            Space::Section => self.allowed | Whitespace::SECTION,
-            Space::Unset | Space::Elided => self.allowed,
+            Space::None => self.requested.difference(Whitespace::BREAKS),
+            Space::Blank => self.requested.difference(Whitespace::BREAKS) | Whitespace::BLANK,
+            Space::Newline => self.requested | Whitespace::NEWLINE,
+            Space::Section => self.requested | Whitespace::SECTION,
+            Space::Unset | Space::Elided => self.requested,
         };
         if self.in_comment {
             requested |= Whitespace::NEWLINE;
         }
         self.write_whitespace(requested);
-        self.allowed = Whitespace::empty();
+        self.requested = Whitespace::empty();
     }
 
     pub(super) fn place(&mut self, place: Place) {
@@ -158,7 +158,7 @@ impl Printer {
     /// Writes an operator or bracket.
     pub(super) fn operator(&mut self, text: &'static str) {
         if needs_space_between(self.last, text) && !self.space_before {
-            self.allowed |= Whitespace::BLANK;
+            self.requested |= Whitespace::BLANK;
         }
         self.last = LastToken::Operator(text);
         self.write_text(text);
@@ -167,11 +167,11 @@ impl Printer {
     /// Writes a keyword with a space on each side.
     pub(super) fn keyword(&mut self, text: &str) {
         if self.last != LastToken::Nothing && !self.space_before {
-            self.allowed |= Whitespace::BLANK;
+            self.requested |= Whitespace::BLANK;
         }
         self.last = LastToken::Other;
         self.write_text(text);
-        self.allowed = Whitespace::BLANK;
+        self.requested = Whitespace::BLANK;
     }
 
     /// Writes `text` unchanged, without requesting spaces around it.
@@ -196,8 +196,8 @@ impl Printer {
     }
 
     fn write_text(&mut self, text: &str) {
-        self.write_whitespace(self.allowed);
-        self.allowed = Whitespace::empty();
+        self.write_whitespace(self.requested);
+        self.requested = Whitespace::empty();
         self.in_comment = false;
         if text.is_empty() {
             return;
@@ -243,11 +243,11 @@ impl Printer {
         };
         match space {
             Space::Unset | Space::Newline | Space::Section => return,
-            Space::Blank | Space::Elided => self.allowed |= Whitespace::BLANK,
+            Space::Blank | Space::Elided => self.requested |= Whitespace::BLANK,
             Space::None => {}
         }
-        self.allowed = self
-            .allowed
+        self.requested = self
+            .requested
             .difference(Whitespace::BREAKS)
             .difference(Whitespace::DECLARATION_COMMA);
     }
@@ -259,41 +259,41 @@ impl Printer {
         self.request(Whitespace::NEWLINE);
     }
 
-    fn write_whitespace(&mut self, white: Whitespace) {
+    fn write_whitespace(&mut self, whitespace: Whitespace) {
         if self.tokens_only {
-            if white.intersects(Whitespace::COMMA | Whitespace::DECLARATION_COMMA)
-                && !white.intersects(Whitespace::TRAILING_COMMA)
+            if whitespace.intersects(Whitespace::COMMA | Whitespace::DECLARATION_COMMA)
+                && !whitespace.intersects(Whitespace::TRAILING_COMMA)
             {
                 self.write_byte(',');
             }
             return self.write_byte(' ');
         }
-        if white.intersects(Whitespace::COMMA)
-            && (white.intersects(Whitespace::BREAKS)
-                || !white.intersects(Whitespace::TRAILING_COMMA))
+        if whitespace.intersects(Whitespace::COMMA)
+            && (whitespace.intersects(Whitespace::BREAKS)
+                || !whitespace.intersects(Whitespace::TRAILING_COMMA))
         {
             self.write_byte(',');
         }
-        if white.intersects(Whitespace::INDENT) {
-            self.indents.push(white);
+        if whitespace.intersects(Whitespace::INDENT) {
+            self.indents.push(whitespace);
         }
-        if white.intersects(Whitespace::UNINDENT) {
+        if whitespace.intersects(Whitespace::UNINDENT) {
             self.unindent();
         }
-        if white.intersects(Whitespace::BREAKS) {
-            let sections = white.intersects(Whitespace::SECTION);
-            self.apply_indent(white);
-            let form_feed = sections || white.intersects(Whitespace::FORM_FEED);
+        if whitespace.intersects(Whitespace::BREAKS) {
+            let sections = whitespace.intersects(Whitespace::SECTION);
+            self.apply_indent(whitespace);
+            let form_feed = sections || whitespace.intersects(Whitespace::FORM_FEED);
             self.break_line(form_feed, if sections { 2 } else { 1 });
-        } else if white.intersects(Whitespace::DECLARATION_COMMA) {
+        } else if whitespace.intersects(Whitespace::DECLARATION_COMMA) {
             self.write_byte(',');
             self.write_byte(' ');
-        } else if white.intersects(Whitespace::NO_BLANK) {
+        } else if whitespace.intersects(Whitespace::NO_BLANK) {
             return;
-        } else if white.intersects(Whitespace::STOP) {
+        } else if whitespace.intersects(Whitespace::STOP) {
             self.columns.stop();
             self.column += 1;
-        } else if white.intersects(Whitespace::BLANK) {
+        } else if whitespace.intersects(Whitespace::BLANK) {
             self.write_byte(' ');
         } else {
             return;
@@ -329,15 +329,15 @@ impl Printer {
         if self
             .indents
             .pop()
-            .is_some_and(|white| white.intersects(Whitespace::INDENTED))
+            .is_some_and(|whitespace| whitespace.intersects(Whitespace::INDENTED))
         {
             self.indent = self.indent.saturating_sub(1);
         }
     }
 
     /// Applies the innermost indentation level at its first line break.
-    fn apply_indent(&mut self, white: Whitespace) {
-        if white.intersects(Whitespace::UNINDENT) {
+    fn apply_indent(&mut self, whitespace: Whitespace) {
+        if whitespace.intersects(Whitespace::UNINDENT) {
             return;
         }
         if let Some(last) = self.indents.last_mut()

@@ -25,12 +25,12 @@ pub(super) struct Verbatim {
     kept: Vec<Extent>,
     /// The declarations found to have interior comments.
     found: Vec<Extent>,
-    around: Enclosing,
+    around: EnclosingDeclaration,
 }
 
 /// The innermost declaration being formatted.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Enclosing {
+pub(super) struct EnclosingDeclaration {
     start: u32,
     end: u32,
     last_comment: u32,
@@ -38,20 +38,20 @@ pub(super) struct Enclosing {
 }
 
 impl Verbatim {
-    pub(super) fn enter(&mut self, span: Span) -> Enclosing {
+    pub(super) fn enter(&mut self, span: Span) -> EnclosingDeclaration {
         std::mem::replace(
             &mut self.around,
-            Enclosing {
+            EnclosingDeclaration {
                 start: span.start,
                 end: span.end,
-                ..Enclosing::default()
+                ..EnclosingDeclaration::default()
             },
         )
     }
 
     /// Ends the current declaration. `ends_in_comment` is true if the last thing printed was a
     /// comment.
-    pub(super) fn leave(&mut self, around: Enclosing, ends_in_comment: bool) {
+    pub(super) fn leave(&mut self, around: EnclosingDeclaration, ends_in_comment: bool) {
         let left = std::mem::replace(&mut self.around, around);
         self.around.last_comment = self.around.last_comment.max(left.last_comment);
         if left.has_comment_inside || left.last_comment > left.end && !ends_in_comment {
@@ -81,16 +81,16 @@ impl Verbatim {
 
 /// Formats a file parsed from `text`.
 pub(super) fn format_source(file: &File, text: &str, format: Format) -> String {
-    let (mut out, mut is_final) = pass(file, text, format);
+    let (mut out, mut is_final) = format_once(file, text, format);
     // The neighbours of a verbatim declaration may need further passes to stabilise.
     for _ in 0..ROUNDS {
         if is_final {
             break;
         }
-        let Some(again) = parsed(&out) else {
+        let Some(again) = parse_without_errors(&out) else {
             break;
         };
-        let (next, needed_no_fallback) = pass(&again, &out, format);
+        let (next, needed_no_fallback) = format_once(&again, &out, format);
         is_final = needed_no_fallback || next == out;
         out = next;
     }
@@ -98,7 +98,7 @@ pub(super) fn format_source(file: &File, text: &str, format: Format) -> String {
 }
 
 /// Returns the formatted text, and true if no verbatim fallback was needed.
-fn pass(file: &File, text: &str, format: Format) -> (String, bool) {
+fn format_once(file: &File, text: &str, format: Format) -> (String, bool) {
     let (out, Verbatim { mut found, .. }) = Formatter::new(text, format).finish(file);
     if found.is_empty() || text.is_empty() {
         return (out, true);
@@ -125,14 +125,14 @@ fn format_with_verbatim(found: Vec<Extent>, file: &File, text: &str, format: For
         formatter.finish(file).0
     };
     let out = keeping(unsettled);
-    let is_sound =
-        parsed(&out).is_some_and(|again| Content::of(&again, format) == Content::of(file, format));
+    let is_sound = parse_without_errors(&out)
+        .is_some_and(|again| FileContent::of(&again, format) == FileContent::of(file, format));
     if is_sound { out } else { keeping(found) }
 }
 
 /// Whether a declaration, formatted in isolation, reaches a fixed point in one pass.
 fn is_stable(declaration: &str, format: Format) -> bool {
-    let Some(file) = parsed(declaration) else {
+    let Some(file) = parse_without_errors(declaration) else {
         return false;
     };
     let out = Formatter::new(declaration, format).finish(&file).0;
@@ -143,17 +143,18 @@ fn is_stable(declaration: &str, format: Format) -> bool {
 /// differs from `file` in content.
 fn fixed_point(mut out: String, file: &File, format: Format) -> Option<String> {
     for _ in 0..ROUNDS {
-        let again = parsed(&out)?;
+        let again = parse_without_errors(&out)?;
         let next = Formatter::new(&out, format).finish(&again).0;
         if next == out {
-            return (Content::of(&again, format) == Content::of(file, format)).then_some(out);
+            return (FileContent::of(&again, format) == FileContent::of(file, format))
+                .then_some(out);
         }
         out = next;
     }
     None
 }
 
-fn parsed(text: &str) -> Option<File> {
+fn parse_without_errors(text: &str) -> Option<File> {
     let mut sources = SourceMap::new();
     let file = sources.add("", text);
     let parsed = any_version::parse_file(&sources, file);
@@ -162,12 +163,12 @@ fn parsed(text: &str) -> Option<File> {
 
 /// A file's tokens and comments, for comparison regardless of layout.
 #[derive(PartialEq)]
-struct Content {
+struct FileContent {
     tokens: String,
     comments: Vec<String>,
 }
 
-impl Content {
+impl FileContent {
     fn of(file: &File, format: Format) -> Self {
         let mut file = file.clone();
         let mut comments = Vec::new();

@@ -15,7 +15,7 @@ use unicode_properties::{GeneralCategory, GeneralCategoryGroup, UnicodeGeneralCa
 
 use super::ast::Space;
 use super::token::{Token, TokenKind};
-use strings::Quote;
+use strings::OpenString;
 
 /// A lexical error and its byte range.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,7 +38,7 @@ pub struct Lexer<'a> {
     next_after_comma: bool,
     /// Whether the text has a carriage return anywhere.
     has_returns: bool,
-    quotes: Vec<Quote>,
+    quotes: Vec<OpenString>,
     /// The errors so far; the caller may drain them.
     pub errors: Vec<LexicalError>,
 }

@@ -44,14 +44,14 @@ impl Lexer<'_> {
             self.mantissa(10);
             self.exponent(TokenKind::Float)
         } else if self.byte() == Some(b'0') {
-            self.zero()
+            self.number_starting_with_zero()
         } else {
             self.mantissa(10);
             self.fraction()
         }
     }
 
-    fn zero(&mut self) -> TokenKind {
+    fn number_starting_with_zero(&mut self) -> TokenKind {
         let start = self.at;
         self.at += 1;
         let base = match self.byte() {

@@ -6,7 +6,7 @@ use crate::token::{Token, TokenKind};
 
 /// The delimiter and state of the string being scanned.
 #[derive(Clone, Debug)]
-pub(super) struct Quote {
+pub(super) struct OpenString {
     mark: u8,
     marks: usize,
     hashes: usize,
@@ -16,7 +16,7 @@ pub(super) struct Quote {
 }
 
 impl<'a> Lexer<'a> {
-    fn count(&mut self, byte: u8, limit: usize) -> usize {
+    fn eat_repeated(&mut self, byte: u8, limit: usize) -> usize {
         let start = self.at;
         while self.at - start < limit && self.eat(byte) {}
         self.at - start
@@ -32,17 +32,17 @@ impl<'a> Lexer<'a> {
     fn string_kind(&mut self, hashes: usize) -> TokenKind {
         let start = self.at - hashes;
         let mark = self.byte().unwrap_or(b'"');
-        let mut quote = Quote {
+        let mut quote = OpenString {
             mark,
             marks: 1,
             hashes,
             start,
             indent: None,
         };
-        match self.count(mark, 3) {
+        match self.eat_repeated(mark, 3) {
             // `""`, or a raw string that starts with a quotation mark.
-            2 if self.count(b'#', hashes) == hashes => TokenKind::String,
-            3 if hashes > 0 && self.count(b'#', hashes) == hashes => TokenKind::String,
+            2 if self.eat_repeated(b'#', hashes) == hashes => TokenKind::String,
+            3 if hashes > 0 && self.eat_repeated(b'#', hashes) == hashes => TokenKind::String,
             3 => {
                 quote.marks = 3;
                 if self.byte() == Some(b'\r') {
@@ -83,7 +83,7 @@ impl<'a> Lexer<'a> {
     }
 
     /// Reads up to the closing quotation marks or to `\(`.
-    fn string_body(&mut self, mut quote: Quote, at_line_start: bool) -> TokenKind {
+    fn string_body(&mut self, mut quote: OpenString, at_line_start: bool) -> TokenKind {
         let multi_line = quote.marks == 3;
         let mut line_start = at_line_start.then_some(self.at);
         loop {
@@ -130,7 +130,7 @@ impl<'a> Lexer<'a> {
         }
     }
 
-    fn closes(&self, quote: &Quote) -> bool {
+    fn closes(&self, quote: &OpenString) -> bool {
         let rest = self.text.as_bytes().get(self.at..).unwrap_or(&[]);
         let (Some(marks), Some(hashes)) = (
             rest.get(..quote.marks),
@@ -141,7 +141,7 @@ impl<'a> Lexer<'a> {
         marks.iter().all(|byte| *byte == quote.mark) && hashes.iter().all(|byte| *byte == b'#')
     }
 
-    fn note_indent(&self, quote: &mut Quote, start: usize, end: usize) {
+    fn note_indent(&self, quote: &mut OpenString, start: usize, end: usize) {
         let white = self
             .text
             .get(start..end)
@@ -160,7 +160,7 @@ impl<'a> Lexer<'a> {
         });
     }
 
-    fn check_indent(&mut self, quote: &Quote, line_start: Option<usize>) {
+    fn check_indent(&mut self, quote: &OpenString, line_start: Option<usize>) {
         let (Some(indent), Some(start)) = (&quote.indent, line_start) else {
             return;
         };
@@ -173,9 +173,9 @@ impl<'a> Lexer<'a> {
     }
 
     /// Scans the escape after a `\`. Returns true for an interpolation, leaving its `(` unconsumed.
-    fn escape(&mut self, quote: &Quote) -> bool {
+    fn escape(&mut self, quote: &OpenString) -> bool {
         let start = self.at - 1;
-        if self.count(b'#', quote.hashes) < quote.hashes {
+        if self.eat_repeated(b'#', quote.hashes) < quote.hashes {
             return false;
         }
         let bytes = quote.mark == b'\'';

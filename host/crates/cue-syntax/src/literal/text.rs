@@ -16,7 +16,7 @@ const HIGH_SURROGATES: std::ops::Range<u32> = 0xD800..0xDC00;
 const LOW_SURROGATES: std::ops::Range<u32> = 0xDC00..0xE000;
 
 /// One decoded unit of a literal.
-enum Item {
+enum DecodedItem {
     /// A code point, possibly a surrogate.
     Character(u32),
     /// A byte of a bytes literal.
@@ -137,15 +137,15 @@ impl<'a> Quotes<'a> {
             let (item, tail) = self.item(rest)?;
             rest = tail;
             match item {
-                Item::Quote => {
+                DecodedItem::Quote => {
                     if line_break_last {
                         out.pop();
                     }
                     return Ok(out);
                 }
-                Item::Expression => return Ok(out),
-                Item::Byte(byte) => out.push(byte),
-                Item::Character(code) => {
+                DecodedItem::Expression => return Ok(out),
+                DecodedItem::Byte(byte) => out.push(byte),
+                DecodedItem::Character(code) => {
                     let (code, tail) = self.join_surrogates(code, rest)?;
                     rest = tail;
                     out.extend(code.encode_utf8(&mut [0; 4]).as_bytes());
@@ -166,7 +166,7 @@ impl<'a> Quotes<'a> {
                 .ok_or(LiteralError::Surrogate);
         }
         match self.item(rest) {
-            Ok((Item::Character(low), rest)) if LOW_SURROGATES.contains(&low) => {
+            Ok((DecodedItem::Character(low), rest)) if LOW_SURROGATES.contains(&low) => {
                 let joined =
                     0x10000 + (code - HIGH_SURROGATES.start) * 0x400 + (low - LOW_SURROGATES.start);
                 char::from_u32(joined)
@@ -177,7 +177,7 @@ impl<'a> Quotes<'a> {
         }
     }
 
-    fn item<'t>(&self, text: &'t str) -> Result<(Item, &'t str), LiteralError> {
+    fn item<'t>(&self, text: &'t str) -> Result<(DecodedItem, &'t str), LiteralError> {
         let Some(c) = text.chars().next() else {
             return Err(LiteralError::Syntax);
         };
@@ -185,7 +185,7 @@ impl<'a> Quotes<'a> {
         if self.closes(text) {
             let behind = text.get(self.marks() + self.hashes..).unwrap_or("");
             if behind.is_empty() {
-                return Ok((Item::Quote, ""));
+                return Ok((DecodedItem::Quote, ""));
             }
             // Only a multi-line literal may contain its delimiter before the end.
             if self.indent.is_none() {
@@ -200,10 +200,10 @@ impl<'a> Quotes<'a> {
         if c == '\0' {
             return Err(LiteralError::Syntax);
         }
-        Ok((Item::Character(u32::from(c)), tail))
+        Ok((DecodedItem::Character(u32::from(c)), tail))
     }
 
-    fn escape<'t>(&self, text: &'t str) -> Result<(Item, &'t str), LiteralError> {
+    fn escape<'t>(&self, text: &'t str) -> Result<(DecodedItem, &'t str), LiteralError> {
         let Some(c) = text.chars().next() else {
             return Err(LiteralError::Syntax);
         };
@@ -221,21 +221,23 @@ impl<'a> Quotes<'a> {
             _ => None,
         };
         if let Some(code) = simple {
-            return Ok((Item::Character(code), tail));
+            return Ok((DecodedItem::Character(code), tail));
         }
 
         match c {
-            '(' if tail.is_empty() => Ok((Item::Expression, "")),
-            'u' => take_digits(tail, 4, 16).map(|(code, tail)| (Item::Character(code), tail)),
+            '(' if tail.is_empty() => Ok((DecodedItem::Expression, "")),
+            'u' => {
+                take_digits(tail, 4, 16).map(|(code, tail)| (DecodedItem::Character(code), tail))
+            }
             'U' => match take_digits(tail, 8, 16)? {
-                (code @ ..=0x0010_ffff, tail) => Ok((Item::Character(code), tail)),
+                (code @ ..=0x0010_ffff, tail) => Ok((DecodedItem::Character(code), tail)),
                 _ => Err(LiteralError::Syntax),
             },
             'x' if self.is_bytes() => {
-                take_digits(tail, 2, 16).map(|(code, tail)| (Item::Byte(code as u8), tail))
+                take_digits(tail, 2, 16).map(|(code, tail)| (DecodedItem::Byte(code as u8), tail))
             }
             '0'..='7' if self.is_bytes() => match take_digits(text, 3, 8)? {
-                (code @ ..=0xff, tail) => Ok((Item::Byte(code as u8), tail)),
+                (code @ ..=0xff, tail) => Ok((DecodedItem::Byte(code as u8), tail)),
                 _ => Err(LiteralError::Syntax),
             },
             _ => Err(LiteralError::Syntax),

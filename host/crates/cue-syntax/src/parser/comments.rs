@@ -11,7 +11,7 @@ use super::super::ast::{CommentGroup, Comments, insert_by_position};
 
 /// A node or list being parsed.
 #[derive(Debug, Default)]
-struct Frame {
+struct OpenNode {
     /// The number of tokens and children so far.
     position: i8,
     groups: Vec<CommentGroup>,
@@ -24,7 +24,7 @@ struct Frame {
 /// The stack of open nodes, and the comments of finished nodes by id.
 #[derive(Debug)]
 pub(super) struct CommentState {
-    stack: Vec<Frame>,
+    stack: Vec<OpenNode>,
     /// A doc comment that will attach to the next node opened.
     lead: Option<CommentGroup>,
     closed: HashMap<u32, Vec<CommentGroup>>,
@@ -36,9 +36,9 @@ pub(super) struct CommentState {
 
 impl CommentState {
     pub(super) fn new(text: &str) -> Self {
-        let root = Frame {
+        let root = OpenNode {
             position: -1,
-            ..Frame::default()
+            ..OpenNode::default()
         };
         Self {
             stack: vec![root],
@@ -55,9 +55,9 @@ impl CommentState {
         Comments::pending(self.count)
     }
 
-    fn top(&mut self) -> &mut Frame {
+    fn top(&mut self) -> &mut OpenNode {
         if self.stack.is_empty() {
-            self.stack.push(Frame::default());
+            self.stack.push(OpenNode::default());
         }
         let last = self.stack.len() - 1;
         &mut self.stack[last]
@@ -102,7 +102,7 @@ impl CommentState {
     }
 
     fn push_node(&mut self) {
-        let mut child = Frame::default();
+        let mut child = OpenNode::default();
         let top = self.top();
         if top.lists > 0 && !top.groups.is_empty() {
             let groups = std::mem::take(&mut top.groups);
@@ -190,9 +190,9 @@ impl CommentState {
         if top.lists > 0 {
             top.lists += 1;
         } else {
-            self.stack.push(Frame {
+            self.stack.push(OpenNode {
                 lists: 1,
-                ..Frame::default()
+                ..OpenNode::default()
             });
         }
     }

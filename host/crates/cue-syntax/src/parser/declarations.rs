@@ -284,13 +284,13 @@ impl Parser<'_> {
         }
         let colon = self.place();
         self.expect(T::Colon);
-        let (value, attributes) = if self.enter() {
+        let (value, attributes) = if self.enter_nesting() {
             self.field_value()
         } else {
             let space = self.token.space;
-            (self.bad(start, space), Vec::new())
+            (self.bad_expression(start, space), Vec::new())
         };
-        self.leave();
+        self.leave_nesting();
         let span = self.span_from(start);
         let comments = self.comments.reserve();
         Field {
@@ -341,7 +341,7 @@ impl Parser<'_> {
         }))
     }
 
-    fn label(&mut self, right: bool) -> LabelOrOther {
+    fn label(&mut self, is_field_value: bool) -> LabelOrOther {
         let kind = self.token.kind;
         let expression = match kind {
             // Fast path: plain labels skip expression parsing.
@@ -353,7 +353,7 @@ impl Parser<'_> {
                     self.basic_literal(LiteralKind::String),
                 ));
             }
-            T::For | T::If | T::Try if !right => match self.comprehension_declaration() {
+            T::For | T::If | T::Try if !is_field_value => match self.comprehension_declaration() {
                 Ok(declaration) => return LabelOrOther::Declaration(declaration),
                 Err(name) => Expression::Identifier(Box::new(name)),
             },
@@ -378,7 +378,7 @@ impl Parser<'_> {
         let start = name.span.start;
         let space = name.space;
         let Some((equals, value)) = self.alias_value() else {
-            return LabelOrOther::Expression(self.bad(start, space));
+            return LabelOrOther::Expression(self.bad_expression(start, space));
         };
         self.check_declared(&name);
         let span = self.span_from(start);

@@ -10,7 +10,7 @@ impl Parser<'_> {
         self.comments.close(expression.comments());
     }
 
-    pub(super) fn bad(&mut self, start: u32, space: Space) -> Expression {
+    pub(super) fn bad_expression(&mut self, start: u32, space: Space) -> Expression {
         let span = self.span(start, self.token.start);
         Expression::Bad(Box::new(Bad {
             span,
@@ -125,8 +125,8 @@ impl Parser<'_> {
     pub(super) fn unary(&mut self) -> Expression {
         let start = self.token.start;
         let space = self.token.space;
-        if !self.enter() {
-            return self.bad(start, space);
+        if !self.enter_nesting() {
+            return self.bad_expression(start, space);
         }
         self.refuse_heredoc();
         let operator = self.token.kind.unary();
@@ -154,7 +154,7 @@ impl Parser<'_> {
                 self.primary_tail(operand)
             }
         };
-        self.leave();
+        self.leave_nesting();
         expression
     }
 
@@ -196,7 +196,7 @@ impl Parser<'_> {
                 let space = self.token.space;
                 self.error_expected("a value");
                 self.synchronise();
-                let bad = self.bad(start, space);
+                let bad = self.bad_expression(start, space);
                 self.close_on(&bad);
                 bad
             }
@@ -440,8 +440,8 @@ impl Parser<'_> {
     /// Parses the `=x` of an alias. Under `aliasv2`, reports an error and returns `None`.
     pub(super) fn alias_value(&mut self) -> Option<(Place, Expression)> {
         let equals = self.place();
-        let off = self.experiments.postfix_alias && !self.accepts_any_version;
-        if off {
+        let is_forbidden = self.experiments.postfix_alias && !self.accepts_any_version;
+        if is_forbidden {
             let start = self.token.start;
             let end = self.token.end;
             let summary = if self.options.version >= crate::LanguageVersion::V0_18 {
@@ -455,6 +455,6 @@ impl Parser<'_> {
         }
         self.next();
         let value = self.expression();
-        (!off).then_some((equals, value))
+        (!is_forbidden).then_some((equals, value))
     }
 }

@@ -200,7 +200,7 @@ impl Parser<'_> {
         }
         let expression = match expression {
             Some(expression) => expression,
-            None => self.bad(start, space),
+            None => self.bad_expression(start, space),
         };
         self.close_on(&expression);
         (expression, more)

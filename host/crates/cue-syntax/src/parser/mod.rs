@@ -304,7 +304,7 @@ impl<'a> Parser<'a> {
     }
 
     /// Enters a nesting level. Past the limit, reports an error, aborts parsing and returns false.
-    fn enter(&mut self) -> bool {
+    fn enter_nesting(&mut self) -> bool {
         self.depth += 1;
         if self.depth <= MAXIMUM_DEPTH {
             return true;
@@ -323,7 +323,7 @@ impl<'a> Parser<'a> {
         false
     }
 
-    fn leave(&mut self) {
+    fn leave_nesting(&mut self) {
         self.depth = self.depth.saturating_sub(1);
     }
 

@@ -2,23 +2,23 @@
 
 use pravo_diag::{Diagnostic, Span, nearest};
 
-use super::Run;
+use super::Evaluation;
 use crate::failure::{Failure, quoted};
 use crate::limits::with_stack;
 use crate::syntax::{Expression, ExpressionKind, Reference, Step, StepKind};
 use crate::types::Type;
 use crate::value::{Marks, Refinement, Value};
 
-impl Run<'_> {
+impl Evaluation<'_> {
     pub(super) fn traversal(&mut self, root: &Expression, steps: &[Step]) -> Value {
         let (value, taken) = match &root.kind {
             ExpressionKind::Variable(name) => self
                 .variable(&Reference::new(name, root.span, steps))
                 .unwrap_or_else(|error| (self.report(|| error), 0)),
-            _ => (self.value(root), 0),
+            _ => (self.evaluate(root), 0),
         };
         let had_failed = std::mem::take(&mut self.failed);
-        let value = self.follow(value, steps.get(taken..).unwrap_or_default());
+        let value = self.follow_steps(value, steps.get(taken..).unwrap_or_default());
         if self.failed
             && self.evaluator.is_caught.get()
             && let ExpressionKind::Variable(name) = &root.kind
@@ -55,7 +55,7 @@ impl Run<'_> {
         }
     }
 
-    fn follow(&mut self, mut value: Value, steps: &[Step]) -> Value {
+    fn follow_steps(&mut self, mut value: Value, steps: &[Step]) -> Value {
         for step in steps {
             let budget = self.budget();
             let is_paid = if value.is_known() {
@@ -73,7 +73,7 @@ impl Run<'_> {
             let part = match &step.kind {
                 StepKind::Attribute(name) => self.attribute(&value, name, step.span),
                 StepKind::Index(key) => {
-                    let key = self.value(key);
+                    let key = self.evaluate(key);
                     let mut marks = key.marks();
                     // Terraform loses this mark, although the result reveals something about the key.
                     if matches!(value.ty(), Type::Object(_) | Type::Dynamic) {
@@ -97,7 +97,7 @@ impl Run<'_> {
                 span,
             ),
             Type::Dynamic => Value::untyped(),
-            Type::Map(_) | Type::Object(_) => self.entry(value, name, Marks::NONE, span),
+            Type::Map(_) | Type::Object(_) => self.mapping_entry(value, name, Marks::NONE, span),
             ty => self.report(|| {
                 let help = if ty.is_sequence() {
                     format!("`[*].{name}` gives that attribute of each element")
@@ -114,7 +114,7 @@ impl Run<'_> {
         }
     }
 
-    fn entry(&mut self, value: &Value, key: &str, key_marks: Marks, span: Span) -> Value {
+    fn mapping_entry(&mut self, value: &Value, key: &str, key_marks: Marks, span: Span) -> Value {
         let found = match (value.as_mapping(), value.ty()) {
             (Some(entries), _) => entries.get(key).cloned(),
             (None, Type::Object(types)) => types.get(key).cloned().map(Value::unknown),
@@ -125,16 +125,18 @@ impl Run<'_> {
         } else {
             ("hcl.attribute", "the object has no attribute")
         };
-        let most_suggested = self.evaluator.most_suggested;
+        let largest_map_for_suggestions = self.evaluator.largest_map_for_suggestions;
         match found {
             Some(found) => found,
-            None if (key_marks | self.around).any() => {
+            None if (key_marks | self.enclosing_marks).any() => {
                 self.fail(code, format!("{lacks} of this name"), span)
             }
             None => self.report(|| {
                 let names = value
                     .as_mapping()
-                    .filter(|entries| !value.marks().any() && entries.len() <= most_suggested)
+                    .filter(|entries| {
+                        !value.marks().any() && entries.len() <= largest_map_for_suggestions
+                    })
                     .into_iter()
                     .flatten()
                     .map(|(name, _)| &**name);
@@ -163,21 +165,24 @@ impl Run<'_> {
                 Value::untyped()
             }
             Type::List(_) | Type::Tuple(_) => {
-                match self.require(key, Type::Number, "the index", span) {
+                match self.convert_required(key, Type::Number, "the index", span) {
                     index
                         if index.is_known()
                             && (value.is_known() || value.ty().element().is_none()) =>
                     {
-                        self.element(value, &index, span)
+                        self.sequence_element(value, &index, span)
                     }
                     _ => any_element(),
                 }
             }
             Type::Map(_) | Type::Object(_) => {
-                match self.require(key, Type::String, "the key", span).as_str() {
+                match self
+                    .convert_required(key, Type::String, "the key", span)
+                    .as_str()
+                {
                     // Unlike an attribute, an index into an unknown object has no type.
                     Some(name) => {
-                        let found = self.entry(value, name, key.marks(), span);
+                        let found = self.mapping_entry(value, name, key.marks(), span);
                         if value.is_known() {
                             found
                         } else {
@@ -200,7 +205,7 @@ impl Run<'_> {
         }
     }
 
-    fn element(&mut self, value: &Value, index: &Value, span: Span) -> Value {
+    fn sequence_element(&mut self, value: &Value, index: &Value, span: Span) -> Value {
         let position = index
             .as_number()
             .and_then(|index| usize::try_from(index.to_i64()?).ok());
@@ -243,11 +248,11 @@ impl Run<'_> {
             ),
             _ if value.is_null() => Value::tuple(Vec::new()),
             (Some(elements), Type::Tuple(_)) => {
-                Value::tuple(self.follow_each(elements, value.marks(), steps))
+                Value::tuple(self.follow_steps_for_each(elements, value.marks(), steps))
             }
             (Some([]) | None, Type::List(element) | Type::Set(element)) => {
                 let element = self
-                    .follow(Value::unknown(Type::clone(element)), steps)
+                    .follow_steps(Value::unknown(Type::clone(element)), steps)
                     .ty()
                     .clone();
                 Value::refined(
@@ -259,7 +264,7 @@ impl Run<'_> {
                 )
             }
             (Some(elements), _) => {
-                let results = self.follow_each(elements, value.marks(), steps);
+                let results = self.follow_steps_for_each(elements, value.marks(), steps);
                 let element = results
                     .first()
                     .map(Value::ty)
@@ -270,13 +275,13 @@ impl Run<'_> {
             (None, Type::Tuple(types)) => {
                 let elements: Vec<Value> = types.iter().cloned().map(Value::unknown).collect();
                 Value::unknown_not_null(
-                    Value::tuple(self.follow_each(&elements, value.marks(), steps))
+                    Value::tuple(self.follow_steps_for_each(&elements, value.marks(), steps))
                         .ty()
                         .clone(),
                 )
             }
             (None, _) => {
-                let result = Value::tuple(self.follow_each(
+                let result = Value::tuple(self.follow_steps_for_each(
                     &[value.clone().unmarked()],
                     value.marks(),
                     steps,
@@ -290,19 +295,24 @@ impl Run<'_> {
         }
     }
 
-    fn follow_each(&mut self, elements: &[Value], marks: Marks, steps: &[Step]) -> Vec<Value> {
-        let outer = self.around;
+    fn follow_steps_for_each(
+        &mut self,
+        elements: &[Value],
+        marks: Marks,
+        steps: &[Step],
+    ) -> Vec<Value> {
+        let outer = self.enclosing_marks;
         let mut size = 0;
-        self.around |= marks;
+        self.enclosing_marks |= marks;
         let mut results = Vec::new();
         for element in elements {
-            let result = self.follow(element.clone(), steps);
-            if self.budget().scan(&result).is_err() || !self.grow(&mut size, &result) {
+            let result = self.follow_steps(element.clone(), steps);
+            if self.budget().scan(&result).is_err() || !self.add_size(&mut size, &result) {
                 break;
             }
             results.push(result);
         }
-        self.around = outer;
+        self.enclosing_marks = outer;
         results
     }
 }

@@ -2,9 +2,9 @@
 
 use pravo_diag::{Diagnostic, Span, nearest};
 
-use super::{Place, Run};
+use super::{Evaluation, EvaluationContext};
 use crate::failure::Failure;
-use crate::functions::{self, Function, Reach};
+use crate::functions::{self, Function, FunctionReach};
 use crate::syntax::{Call, Expression, ExpressionKind};
 use crate::value::{Marks, Value};
 
@@ -26,7 +26,7 @@ const OPENTOFU_FUNCTIONS: &[&str] = &[
     "urldecode",
 ];
 
-impl Run<'_> {
+impl Evaluation<'_> {
     pub(super) fn call(&mut self, call: &Call, span: Span) -> Value {
         if self.budget().scan_text(&call.name).is_err() {
             return Value::untyped();
@@ -35,7 +35,8 @@ impl Run<'_> {
         let function = functions::named(name);
         if let Some(reason) = self.prohibition(name, function, call) {
             // OpenTofu lets a template call another.
-            if self.place != Place::Constant && self.place != Place::Module {
+            if self.place != EvaluationContext::Constant && self.place != EvaluationContext::Module
+            {
                 self.budget().refuse(format!("`{name}` {reason}"));
             }
             return self.fail("hcl.call", format!("`{name}` {reason}"), call.name_span);
@@ -52,7 +53,7 @@ impl Run<'_> {
         let marks: Marks = arguments.iter().map(Value::all_marks).collect();
         let result = match function {
             // The arguments may be the same as before even if they were found in another way.
-            Some(function) if self.place == Place::Module => {
+            Some(function) if self.place == EvaluationContext::Module => {
                 self.evaluator.reusing(call.site, &arguments, || {
                     function.call(&arguments, self.evaluator, span)
                 })
@@ -64,7 +65,7 @@ impl Run<'_> {
             {
                 return Value::untyped();
             }
-            None if self.place != Place::Module && name.starts_with("provider::") => {
+            None if self.place != EvaluationContext::Module && name.starts_with("provider::") => {
                 Err(Failure::unsupported(
                     "a template cannot call a provider's function; pass its result as a variable",
                 ))
@@ -121,12 +122,14 @@ impl Run<'_> {
             )
         };
         match (self.place, function.map(Function::reach)) {
-            (Place::Constant, _) => Some("cannot be called here, because this must be a constant"),
+            (EvaluationContext::Constant, _) => {
+                Some("cannot be called here, because this must be a constant")
+            }
             (
-                Place::TemplateFile | Place::TemplateString,
-                Some(Reach::Templates | Reach::TemplateFiles),
+                EvaluationContext::TemplateFile | EvaluationContext::TemplateString,
+                Some(FunctionReach::Templates | FunctionReach::TemplateFiles),
             ) => Some("cannot be called from a template"),
-            (Place::TemplateString, Some(Reach::Files)) => {
+            (EvaluationContext::TemplateString, Some(FunctionReach::Files)) => {
                 Some("cannot be called from the template of `templatestring`")
             }
             _ if name == "templatestring" && !call.arguments.first().is_none_or(is_reference) => {
@@ -144,7 +147,7 @@ impl Run<'_> {
         expands: bool,
     ) -> Option<Vec<Value>> {
         let outer = std::mem::take(&mut self.failed);
-        let mut arguments = self.values(expressions);
+        let mut arguments = self.evaluate_all(expressions);
         let is_complete = !self.failed && !self.budget().is_stopped();
         self.failed |= outer;
         if !is_complete {

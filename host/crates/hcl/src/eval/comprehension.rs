@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use super::Run;
+use super::Evaluation;
 use crate::failure::{Failure, quoted};
 use crate::syntax::{Expression, For};
 use crate::types::Type;
 use crate::value::{Data, Marks, Name, Value};
 
 #[derive(Default)]
-struct Results {
+struct ForResults {
     elements: Vec<Value>,
     groups: BTreeMap<Name, Vec<Value>>,
     size: usize,
@@ -17,9 +17,9 @@ struct Results {
     is_unknown: bool,
 }
 
-impl Run<'_> {
+impl Evaluation<'_> {
     pub(super) fn comprehension(&mut self, each: &For) -> Value {
-        let collection = self.value(&each.collection);
+        let collection = self.evaluate(&each.collection);
         let ty = collection.ty();
         if collection.is_null() || ty.is_primitive() {
             return self.fail(
@@ -28,16 +28,16 @@ impl Run<'_> {
                 each.collection.span,
             );
         }
-        let mut results = Results {
+        let mut results = ForResults {
             marks: collection.marks(),
             is_unknown: !collection.is_known(),
-            ..Results::default()
+            ..ForResults::default()
         };
-        let outer = self.around;
-        self.around |= collection.marks();
+        let outer = self.enclosing_marks;
+        self.enclosing_marks |= collection.marks();
         for (key, value) in collection.items() {
-            self.binding(each, key, value.clone(), |run| {
-                run.iterate(each, &mut results)
+            self.with_loop_variables(each, key, value.clone(), |run| {
+                run.run_iteration(each, &mut results)
             });
             if self.budget().is_stopped() {
                 break;
@@ -45,11 +45,11 @@ impl Run<'_> {
         }
         // A condition that cannot be right for any element is an error even if there is none.
         if collection.is_known() && collection.items().next().is_none() {
-            self.binding(each, Value::untyped(), Value::untyped(), |run| {
+            self.with_loop_variables(each, Value::untyped(), Value::untyped(), |run| {
                 drop(run.condition(each))
             });
         }
-        self.around = outer;
+        self.enclosing_marks = outer;
 
         let value = if results.is_unknown {
             Value::untyped()
@@ -70,7 +70,13 @@ impl Run<'_> {
         value.marked(results.marks)
     }
 
-    fn binding(&mut self, each: &For, key: Value, value: Value, inside: impl FnOnce(&mut Self)) {
+    fn with_loop_variables(
+        &mut self,
+        each: &For,
+        key: Value,
+        value: Value,
+        inside: impl FnOnce(&mut Self),
+    ) {
         let outer = self.locals.len();
         self.locals
             .extend(each.key_name.clone().map(|name| (name, key)));
@@ -82,11 +88,11 @@ impl Run<'_> {
     fn condition(&mut self, each: &For) -> Value {
         each.condition.as_ref().map_or_else(
             || true.into(),
-            |condition| self.required(condition, Type::Bool, "the condition"),
+            |condition| self.evaluate_as(condition, Type::Bool, "the condition"),
         )
     }
 
-    fn iterate(&mut self, each: &For, results: &mut Results) {
+    fn run_iteration(&mut self, each: &For, results: &mut ForResults) {
         let condition = self.condition(each);
         results.marks |= condition.marks();
         match (condition.as_bool(), &each.key) {
@@ -94,22 +100,22 @@ impl Run<'_> {
             (Some(false), _) => {}
             (Some(true), Some(key)) => self.add_entry(each, key, results),
             (Some(true), None) => {
-                let value = self.value(&each.value);
-                self.grow(&mut results.size, &value);
+                let value = self.evaluate(&each.value);
+                self.add_size(&mut results.size, &value);
                 results.elements.push(value);
             }
         }
     }
 
-    fn add_entry(&mut self, each: &For, expression: &Expression, results: &mut Results) {
-        let key = self.required(expression, Type::String, "a key");
+    fn add_entry(&mut self, each: &For, expression: &Expression, results: &mut ForResults) {
+        let key = self.evaluate_as(expression, Type::String, "a key");
         results.marks |= key.marks();
         let (Data::String(name), Ok(())) = (key.data(), self.budget().scan(&key)) else {
             results.is_unknown = true;
             return;
         };
-        let value = self.value(&each.value);
-        self.grow(&mut results.size, &value);
+        let value = self.evaluate(&each.value);
+        self.add_size(&mut results.size, &value);
         let group = results.groups.entry(name.clone()).or_default();
         if each.groups || group.is_empty() {
             return group.push(value);

@@ -3,26 +3,28 @@
 
 use pravo_diag::Diagnostic;
 
-use super::Run;
+use super::Evaluation;
 use crate::syntax::Conditional;
 use crate::types::{Type, convert, unify};
 use crate::value::Value;
 
-impl Run<'_> {
+impl Evaluation<'_> {
     pub(super) fn conditional(&mut self, choice: &Conditional) -> Value {
-        let condition = match self.value(&choice.condition) {
+        let condition = match self.evaluate(&choice.condition) {
             unknown if !unknown.is_known() => unknown,
-            known => self.require(&known, Type::Bool, "the condition", choice.condition.span),
+            known => {
+                self.convert_required(&known, Type::Bool, "the condition", choice.condition.span)
+            }
         };
         let taken = condition.as_bool();
         let [then, otherwise] = match taken {
             Some(true) => [
-                self.value(&choice.then),
+                self.evaluate(&choice.then),
                 self.attempt_skipped(&choice.otherwise).value,
             ],
             Some(false) => [
                 self.attempt_skipped(&choice.then).value,
-                self.value(&choice.otherwise),
+                self.evaluate(&choice.otherwise),
             ],
             None => self.undecided_branches(choice),
         };

@@ -2,19 +2,19 @@
 
 use pravo_diag::{Span, codes};
 
-use super::Run;
-use crate::syntax::{Call, Uses};
+use super::Evaluation;
+use crate::syntax::{Call, ExpressionUses};
 use crate::types::Constraint;
 use crate::value::Value;
 
-impl Run<'_> {
+impl Evaluation<'_> {
     /// As in Terraform, the result has the marks of all parts, and nothing but its type is known
     /// about an unknown one.
     pub(super) fn conversion(&mut self, call: &Call, span: Span) -> Value {
         let ([argument, ty], false) = (call.arguments.as_slice(), call.expands) else {
             return self.fail("hcl.call", "`convert` takes a value and a type", span);
         };
-        if self.budget().spend(Uses::of(ty).size).is_err() {
+        if self.budget().spend(ExpressionUses::of(ty).size).is_err() {
             return Value::untyped();
         }
         let constraint = match Constraint::parse(ty, self.evaluator) {

@@ -3,12 +3,12 @@
 
 use pravo_diag::Span;
 
-use super::{Attempt, Run};
+use super::{Attempt, Evaluation};
 use crate::syntax::{Call, Expression};
 use crate::types::Type;
 use crate::value::Value;
 
-impl Run<'_> {
+impl Evaluation<'_> {
     fn catch(&mut self, argument: &Expression) -> Attempt {
         let outer = self.evaluator.is_caught.replace(true);
         let attempt = self.attempt(argument);
@@ -35,7 +35,7 @@ impl Run<'_> {
                 }
                 found.value
             }
-            None => self.last_resort(last, call.expands),
+            None => self.evaluate_last_fallback(last, call.expands),
         };
         if value.is_wholly_known() {
             value
@@ -71,7 +71,7 @@ impl Run<'_> {
         self.budget().refuse(format!("the result depends on the version of Terraform, because 1.11 catches an error here: {leniency}"));
     }
 
-    fn last_resort(&mut self, last: &Expression, expands: bool) -> Value {
+    fn evaluate_last_fallback(&mut self, last: &Expression, expands: bool) -> Value {
         match self
             .arguments(std::slice::from_ref(last), expands)
             .map(|values| values.into_iter().next())

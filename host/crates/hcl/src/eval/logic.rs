@@ -5,8 +5,8 @@ use std::mem::{replace, take};
 
 use pravo_diag::Span;
 
-use super::Run;
-use super::operators::{OPERAND, truth};
+use super::Evaluation;
+use super::operators::{OPERAND, bool_or_unknown};
 use crate::syntax::{Expression, Operator};
 use crate::types::{Type, convert};
 use crate::value::Value;
@@ -16,7 +16,7 @@ fn as_bool(operand: &Value) -> Option<bool> {
     operand.as_bool().or(operand.is_null().then_some(false))
 }
 
-impl Run<'_> {
+impl Evaluation<'_> {
     /// Describing an error is costly, so those that a later operand may drop are described only in
     /// a second pass, if the first one has failed.
     pub(super) fn operation(
@@ -28,22 +28,22 @@ impl Run<'_> {
             .iter()
             .any(|(operator, _)| matches!(operator, Operator::And | Operator::Or))
         {
-            return self.chain(first, rest);
+            return self.apply_operators(first, rest);
         }
         let was_quiet = replace(&mut self.quiet, true);
         let had_failed = take(&mut self.failed);
-        let mut value = self.chain(first, rest);
+        let mut value = self.apply_operators(first, rest);
         self.quiet = was_quiet;
         if self.failed && !self.quiet && self.error.is_none() {
             self.failed = false;
-            value = self.chain(first, rest);
+            value = self.apply_operators(first, rest);
         }
         self.failed |= had_failed;
         value
     }
 
     /// An operand that is `decisive` is the result. `self.failed` says whether `left` has failed.
-    pub(super) fn logic(
+    pub(super) fn logical_operation(
         &mut self,
         decisive: bool,
         left: &Value,
@@ -51,15 +51,16 @@ impl Run<'_> {
         right: &Expression,
     ) -> Value {
         let left_failed = take(&mut self.failed);
-        let first = self.operand(left, span);
+        let first = self.bool_operand(left, span);
         if as_bool(&first) == Some(decisive) {
             self.failed = left_failed;
-            return Value::from(decisive).marked(first.marks() | self.skip(right).marks());
+            return Value::from(decisive)
+                .marked(first.marks() | self.evaluate_skipped_operand(right).marks());
         }
         let is_left_invalid = take(&mut self.failed);
-        let second = self.value(right);
+        let second = self.evaluate(right);
         let right_failed = take(&mut self.failed);
-        let second = self.operand(&second, right.span);
+        let second = self.bool_operand(&second, right.span);
         let is_invalid = is_left_invalid || self.failed;
 
         let result = as_bool(&second).filter(|second| *second == decisive || first.is_known());
@@ -78,23 +79,23 @@ impl Run<'_> {
         }
         // `||` accepts null only next to an operand that is, or may become, true.
         if decisive && result == Some(false) {
-            self.require(&first, Type::Bool, OPERAND, span);
-            self.require(&second, Type::Bool, OPERAND, right.span);
+            self.convert_required(&first, Type::Bool, OPERAND, span);
+            self.convert_required(&second, Type::Bool, OPERAND, right.span);
         }
-        truth(result).marked(first.marks() | second.marks())
+        bool_or_unknown(result).marked(first.marks() | second.marks())
     }
 
     /// A boolean, which may be null or unknown.
-    fn operand(&mut self, value: &Value, span: Span) -> Value {
+    fn bool_operand(&mut self, value: &Value, span: Span) -> Value {
         if value.is_null() && self.evaluator.follows_1_15() {
             value.clone()
         } else {
-            self.require(value, Type::Bool, OPERAND, span)
+            self.convert_required(value, Type::Bool, OPERAND, span)
         }
     }
 
     /// Evaluates a right operand that cannot change the result.
-    fn skip(&mut self, right: &Expression) -> Value {
+    fn evaluate_skipped_operand(&mut self, right: &Expression) -> Value {
         let skipped = self.attempt_skipped(right);
         let fails_in_1_11 = skipped.failed || skipped.leniency.is_some() || skipped.value.is_null();
         if fails_in_1_11 && !self.evaluator.follows_1_15()

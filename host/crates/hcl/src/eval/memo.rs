@@ -6,9 +6,9 @@
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
 
-use super::{Evaluator, Place, Run};
+use super::{Evaluation, EvaluationContext, Evaluator};
 use crate::host::FileView;
-use crate::syntax::{Expression, ExpressionKind, Reference, Site, Uses};
+use crate::syntax::{Expression, ExpressionKind, ExpressionUses, Reference, Site};
 use crate::value::Value;
 
 /// Less work than this is cheaper to repeat than to look up.
@@ -18,9 +18,9 @@ const RESULTS_PER_SITE: usize = 16;
 
 /// The results that evaluators share, with the most recently used of each site first.
 #[derive(Default)]
-pub struct Memo(RefCell<BTreeMap<Site, VecDeque<Entry>>>);
+pub struct Memo(RefCell<BTreeMap<Site, VecDeque<MemoEntry>>>);
 
-struct Entry {
+struct MemoEntry {
     inputs: Vec<Value>,
     value: Value,
     /// The files that it was computed from, if it used any.
@@ -36,7 +36,7 @@ impl Memo {
         self.0.borrow().contains_key(&site)
     }
 
-    fn take(&self, site: Site, inputs: &[Value]) -> Option<Entry> {
+    fn take(&self, site: Site, inputs: &[Value]) -> Option<MemoEntry> {
         let mut sites = self.0.borrow_mut();
         let entries = sites.get_mut(&site)?;
         let position = entries.iter().position(|entry| {
@@ -50,7 +50,7 @@ impl Memo {
         entries.remove(position)
     }
 
-    fn put(&self, site: Site, entry: Entry) {
+    fn put(&self, site: Site, entry: MemoEntry) {
         let mut sites = self.0.borrow_mut();
         let entries = sites.entry(site).or_default();
         entries.truncate(RESULTS_PER_SITE - 1);
@@ -118,7 +118,7 @@ impl Evaluator<'_> {
             let value = value.clone();
             memo.put(
                 site,
-                Entry {
+                MemoEntry {
                     inputs,
                     value,
                     view,
@@ -131,11 +131,13 @@ impl Evaluator<'_> {
     }
 }
 
-impl Run<'_> {
+impl Evaluation<'_> {
     /// Evaluates an expression, unless its references had the same values before.
     pub(super) fn reuse_or_dispatch(&mut self, expression: &Expression) -> Value {
         // A template is parsed again by each evaluator, so its sites would only pile up.
-        if self.place != Place::Module || matches!(expression.kind, ExpressionKind::Literal(_)) {
+        if self.place != EvaluationContext::Module
+            || matches!(expression.kind, ExpressionKind::Literal(_))
+        {
             return self.dispatch(expression);
         }
         let outer = std::mem::take(&mut self.failed);
@@ -153,7 +155,7 @@ impl Run<'_> {
     }
 
     fn inputs(&self, expression: &Expression) -> Option<Vec<Value>> {
-        let uses = Uses::of(expression);
+        let uses = ExpressionUses::of(expression);
         self.budget().spend(uses.size / 4).ok()?;
         let inputs = uses
             .references

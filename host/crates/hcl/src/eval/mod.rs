@@ -26,7 +26,7 @@ use crate::functions::Caches;
 pub use crate::functions::PatternCache;
 use crate::host::{Host, Revision};
 use crate::limits::{Budget, Limits, with_stack};
-use crate::syntax::{Expression, ExpressionKind, Uses};
+use crate::syntax::{Expression, ExpressionKind, ExpressionUses};
 use crate::types::{Constraint, Type, convert, unify};
 use crate::value::{Entries, Marks, Name, Value};
 pub use memo::Memo;
@@ -44,7 +44,7 @@ pub struct Evaluator<'h> {
     file_uses: Cell<usize>,
     memo: Option<&'h Memo>,
     /// The size of the largest map in which a similar key is looked for.
-    most_suggested: usize,
+    largest_map_for_suggestions: usize,
     pub(crate) budget: Budget,
     pub(crate) caches: Caches,
     /// Whether it is in a branch of a condition that is unknown.
@@ -57,7 +57,7 @@ pub struct Evaluator<'h> {
 
 /// Where an expression stands, which decides what it may call.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Place {
+pub(crate) enum EvaluationContext {
     Module,
     TemplateFile,
     TemplateString,
@@ -71,7 +71,7 @@ impl<'h> Evaluator<'h> {
             outside_calls: Cell::new(0),
             file_uses: Cell::new(0),
             memo: None,
-            most_suggested: SUGGESTION_COMPARISONS,
+            largest_map_for_suggestions: SUGGESTION_COMPARISONS,
             budget: Budget::new(limits),
             caches: Caches::default(),
             is_tentative: Cell::new(false),
@@ -97,7 +97,7 @@ impl<'h> Evaluator<'h> {
     /// Counts the work and the errors of earlier evaluators towards the limits.
     #[must_use]
     pub fn after(mut self, work: usize, errors: usize) -> Self {
-        self.most_suggested /= 1 + errors;
+        self.largest_map_for_suggestions /= 1 + errors;
         self.budget = self.budget.after(work);
         self
     }
@@ -142,14 +142,17 @@ impl<'h> Evaluator<'h> {
         expression: &Expression,
         scope: &dyn Scope,
     ) -> Result<Value, Diagnostic> {
-        self.conclude(self.run(expression, scope, Place::Module), expression.span)
+        self.report_stop(
+            self.run(expression, scope, EvaluationContext::Module),
+            expression.span,
+        )
     }
 
     /// Evaluates without references and functions, as for a default or a `.tfvars` file. Strings in
     /// JSON are not templates here.
     pub fn constant(&self, expression: &Expression) -> Result<Value, Diagnostic> {
-        self.conclude(
-            self.run(expression, &Entries::new(), Place::Constant),
+        self.report_stop(
+            self.run(expression, &Entries::new(), EvaluationContext::Constant),
             expression.span,
         )
     }
@@ -169,7 +172,7 @@ impl<'h> Evaluator<'h> {
         let result = with_stack(|| constraint.apply(value, self))
             .and_then(|value| self.budget.admit(&value).map(|()| value));
         let subject = "this value does not have the right type";
-        self.conclude(
+        self.report_stop(
             result
                 .map_err(|failure| diagnose("hcl.type", subject, failure, value.all_marks(), span)),
             span,
@@ -178,7 +181,7 @@ impl<'h> Evaluator<'h> {
 
     /// The type to which values of all the types can be converted, if there is one.
     pub fn unify(&self, types: &[&Type], span: Span) -> Result<Option<Type>, Diagnostic> {
-        self.conclude(Ok(with_stack(|| unify(types, &self.budget))), span)
+        self.report_stop(Ok(with_stack(|| unify(types, &self.budget))), span)
     }
 
     /// The work that has been done, in the units of [`Limits`].
@@ -190,10 +193,10 @@ impl<'h> Evaluator<'h> {
         &self,
         expression: &Expression,
         scope: &dyn Scope,
-        place: Place,
+        place: EvaluationContext,
     ) -> Result<Value, Diagnostic> {
-        if place != Place::Constant {
-            let uses = Uses::of(expression);
+        if place != EvaluationContext::Constant {
+            let uses = ExpressionUses::of(expression);
             // If this is too much, the first step of the evaluation stops it.
             if self.budget.spend(uses.size).is_ok() {
                 uses.references
@@ -201,19 +204,19 @@ impl<'h> Evaluator<'h> {
                     .try_for_each(|reference| scope.resolve(reference).map(drop))?;
             }
         }
-        let mut run = Run {
+        let mut run = Evaluation {
             evaluator: self,
             scope,
             place,
             locals: Vec::new(),
-            around: Marks::NONE,
+            enclosing_marks: Marks::NONE,
             quiet: false,
             is_skipped: false,
             failed: false,
             error: None,
             stopped_at: None,
         };
-        let value = run.value(expression);
+        let value = run.evaluate(expression);
         match (run.stopped_at, run.error) {
             (Some(span), _) => Err(self.budget.explain_stop(span)),
             (None, Some(error)) => Err(error),
@@ -222,7 +225,7 @@ impl<'h> Evaluator<'h> {
     }
 
     /// Reports a stop in place of the result, and lets the next evaluation start afresh.
-    fn conclude<T>(&self, result: Result<T, Diagnostic>, span: Span) -> Result<T, Diagnostic> {
+    fn report_stop<T>(&self, result: Result<T, Diagnostic>, span: Span) -> Result<T, Diagnostic> {
         if !self.budget.is_stopped() {
             return result;
         }
@@ -258,14 +261,14 @@ struct Attempt {
 }
 
 /// The evaluation of one expression.
-struct Run<'r> {
+struct Evaluation<'r> {
     evaluator: &'r Evaluator<'r>,
     scope: &'r dyn Scope,
-    place: Place,
+    place: EvaluationContext,
     /// The variables of `for`, with the innermost last.
     locals: Vec<(Name, Value)>,
     /// The marks of the collections that those come from. The variables do not carry them.
-    around: Marks,
+    enclosing_marks: Marks,
     /// Whether an error would be dropped, so that nobody has to describe it.
     quiet: bool,
     /// Whether it is in a branch that is not taken.
@@ -275,12 +278,12 @@ struct Run<'r> {
     stopped_at: Option<Span>,
 }
 
-impl<'r> Run<'r> {
+impl<'r> Evaluation<'r> {
     fn budget(&self) -> &'r Budget {
         &self.evaluator.budget
     }
 
-    fn value(&mut self, expression: &Expression) -> Value {
+    fn evaluate(&mut self, expression: &Expression) -> Value {
         let budget = self.budget();
         if budget.spend(1).is_ok() && !budget.is_stopped() {
             let value = with_stack(|| self.reuse_or_dispatch(expression));
@@ -300,13 +303,13 @@ impl<'r> Run<'r> {
             ExpressionKind::Literal(value) => value.clone(),
             ExpressionKind::Variable(_) => self.traversal(expression, &[]),
             ExpressionKind::Traversal(root, steps) => self.traversal(root, steps),
-            ExpressionKind::Tuple(elements) => Value::tuple(self.values(elements)),
+            ExpressionKind::Tuple(elements) => Value::tuple(self.evaluate_all(elements)),
             ExpressionKind::Object(items) => self.object(items, true),
             ExpressionKind::JsonObject(items) => self.object(items, false),
             ExpressionKind::Template(parts) => self.template(parts),
             ExpressionKind::Repetition(each) => self.repetition(each),
             ExpressionKind::Interpolation(inner) | ExpressionKind::Parentheses(inner) => {
-                self.value(inner)
+                self.evaluate(inner)
             }
             ExpressionKind::Call(call) => self.call(call, expression.span),
             ExpressionKind::Negate(operand) => self.negate(operand),
@@ -314,11 +317,11 @@ impl<'r> Run<'r> {
             ExpressionKind::Operation(first, rest) => self.operation(first, rest),
             ExpressionKind::Conditional(choice) => self.conditional(choice),
             ExpressionKind::For(each) => self.comprehension(each),
-            ExpressionKind::JsonString(string) if self.place == Place::Constant => {
+            ExpressionKind::JsonString(string) if self.place == EvaluationContext::Constant => {
                 Value::string(string.text())
             }
             ExpressionKind::JsonString(string) => match string.template() {
-                Ok(template) => self.value(template),
+                Ok(template) => self.evaluate(template),
                 Err(error) => self.report(|| error),
             },
         }
@@ -329,7 +332,7 @@ impl<'r> Run<'r> {
         let was_quiet = std::mem::replace(&mut self.quiet, true);
         let had_failed = std::mem::take(&mut self.failed);
         let result = Attempt {
-            value: self.value(expression),
+            value: self.evaluate(expression),
             failed: self.failed,
             leniency: self.evaluator.leniency.replace(leniency),
         };
@@ -369,7 +372,7 @@ impl<'r> Run<'r> {
         marks: Marks,
         span: Span,
     ) -> Value {
-        let marks = marks | self.around;
+        let marks = marks | self.enclosing_marks;
         if failure.is_unsupported {
             self.budget()
                 .refuse(diagnose(code, subject, failure, marks, span).summary);
@@ -380,7 +383,7 @@ impl<'r> Run<'r> {
 
     /// Converts a value that must not be null. After an error, the result is an unknown of the
     /// type.
-    fn require(&mut self, value: &Value, ty: Type, role: &str, span: Span) -> Value {
+    fn convert_required(&mut self, value: &Value, ty: Type, role: &str, span: Span) -> Value {
         if value.is_null() {
             self.fail("hcl.null", format!("{role} must not be null"), span);
         } else {
@@ -398,13 +401,13 @@ impl<'r> Run<'r> {
         Value::unknown(ty).marked(value.marks())
     }
 
-    fn required(&mut self, expression: &Expression, ty: Type, role: &str) -> Value {
-        let value = self.value(expression);
-        self.require(&value, ty, role, expression.span)
+    fn evaluate_as(&mut self, expression: &Expression, ty: Type, role: &str) -> Value {
+        let value = self.evaluate(expression);
+        self.convert_required(&value, ty, role, expression.span)
     }
 
     /// Adds a part to the size of a value that is being built, and says whether to go on.
-    fn grow(&self, size: &mut usize, part: &Value) -> bool {
+    fn add_size(&self, size: &mut usize, part: &Value) -> bool {
         *size += part.size();
         self.budget().fit(*size).is_ok() && !self.budget().is_stopped()
     }

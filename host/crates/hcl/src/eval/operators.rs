@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 
 use pravo_diag::Span;
 
-use super::Run;
+use super::Evaluation;
 use crate::failure::Result;
 use crate::number::Number;
 use crate::syntax::{Expression, Operator};
@@ -13,13 +13,13 @@ use crate::value::Value;
 
 pub(super) const OPERAND: &str = "the operand";
 
-pub(super) fn truth(known: Option<bool>) -> Value {
+pub(super) fn bool_or_unknown(known: Option<bool>) -> Value {
     known.map_or_else(|| Value::unknown_not_null(Type::Bool), Value::from)
 }
 
-impl Run<'_> {
+impl Evaluation<'_> {
     pub(super) fn negate(&mut self, operand: &Expression) -> Value {
-        let operand = self.required(operand, Type::Number, OPERAND);
+        let operand = self.evaluate_as(operand, Type::Number, OPERAND);
         operand
             .as_number()
             .map_or_else(
@@ -30,18 +30,22 @@ impl Run<'_> {
     }
 
     pub(super) fn not(&mut self, operand: &Expression) -> Value {
-        let operand = self.required(operand, Type::Bool, OPERAND);
-        truth(operand.as_bool().map(|value| !value)).marked(operand.marks())
+        let operand = self.evaluate_as(operand, Type::Bool, OPERAND);
+        bool_or_unknown(operand.as_bool().map(|value| !value)).marked(operand.marks())
     }
 
     /// Applies the operators from left to right.
-    pub(super) fn chain(&mut self, first: &Expression, rest: &[(Operator, Expression)]) -> Value {
-        let mut left = self.value(first);
+    pub(super) fn apply_operators(
+        &mut self,
+        first: &Expression,
+        rest: &[(Operator, Expression)],
+    ) -> Value {
+        let mut left = self.evaluate(first);
         let mut span = first.span;
         for (operator, right) in rest {
             left = match operator {
-                Operator::Or => self.logic(true, &left, span, right),
-                Operator::And => self.logic(false, &left, span, right),
+                Operator::Or => self.logical_operation(true, &left, span, right),
+                Operator::And => self.logical_operation(false, &left, span, right),
                 Operator::Equal => self.equality(true, &left, right),
                 Operator::NotEqual => self.equality(false, &left, right),
                 Operator::Less => self.comparison(Ordering::is_lt, &left, span, right),
@@ -60,7 +64,7 @@ impl Run<'_> {
     }
 
     fn equality(&mut self, wanted: bool, left: &Value, right: &Expression) -> Value {
-        let right = self.value(right);
+        let right = self.evaluate(right);
         let is_paid = left.is_null()
             || right.is_null()
             || self
@@ -69,13 +73,14 @@ impl Run<'_> {
                 .and_then(|()| self.budget().scan(&right))
                 .is_ok();
         let is_equal = if is_paid { left.equals(&right) } else { None };
-        truth(is_equal.map(|equal| equal == wanted)).marked(left.all_marks() | right.all_marks())
+        bool_or_unknown(is_equal.map(|equal| equal == wanted))
+            .marked(left.all_marks() | right.all_marks())
     }
 
-    fn numbers(&mut self, left: &Value, span: Span, right: &Expression) -> (Value, Value) {
+    fn number_operands(&mut self, left: &Value, span: Span, right: &Expression) -> (Value, Value) {
         (
-            self.require(left, Type::Number, OPERAND, span),
-            self.required(right, Type::Number, OPERAND),
+            self.convert_required(left, Type::Number, OPERAND, span),
+            self.evaluate_as(right, Type::Number, OPERAND),
         )
     }
 
@@ -86,7 +91,7 @@ impl Run<'_> {
         span: Span,
         right: &Expression,
     ) -> Value {
-        let (left, right) = self.numbers(left, span, right);
+        let (left, right) = self.number_operands(left, span, right);
         let order = match (left.as_number(), right.as_number()) {
             (Some(left), Some(right)) => Some(left.compare(right)),
             _ if left.bounds().is_below(&right.bounds()) => Some(Ordering::Less),
@@ -95,7 +100,7 @@ impl Run<'_> {
                 .is_below(&left.bounds())
                 .then_some(Ordering::Greater),
         };
-        truth(order.map(holds)).marked(left.marks() | right.marks())
+        bool_or_unknown(order.map(holds)).marked(left.marks() | right.marks())
     }
 
     fn arithmetic(
@@ -106,7 +111,7 @@ impl Run<'_> {
         right: &Expression,
     ) -> Value {
         let whole = span.to(right.span);
-        let (left, right) = self.numbers(left, span, right);
+        let (left, right) = self.number_operands(left, span, right);
         let marks = left.marks() | right.marks();
         let result = left.as_number().zip(right.as_number()).map(|(a, b)| {
             self.budget()

@@ -2,18 +2,18 @@
 
 use pravo_diag::Diagnostic;
 
-use super::Run;
+use super::Evaluation;
 use crate::syntax::{Expression, ExpressionKind, Item};
 use crate::types::Type;
 use crate::value::{Data, Entries, Marks, Value};
 
-impl Run<'_> {
-    pub(super) fn values(&mut self, expressions: &[Expression]) -> Vec<Value> {
+impl Evaluation<'_> {
+    pub(super) fn evaluate_all(&mut self, expressions: &[Expression]) -> Vec<Value> {
         let mut size = 0;
         expressions
             .iter()
             .map_while(|expression| {
-                Some(self.value(expression)).filter(|value| self.grow(&mut size, value))
+                Some(self.evaluate(expression)).filter(|value| self.add_size(&mut size, value))
             })
             .collect()
     }
@@ -25,11 +25,11 @@ impl Run<'_> {
         let mut size = 0;
         for item in items {
             let key = self.key(&item.key);
-            let value = self.value(&item.value);
+            let value = self.evaluate(&item.value);
             marks |= key.marks();
             if self.budget().scan(&key).is_err()
-                || !self.grow(&mut size, &key)
-                || !self.grow(&mut size, &value)
+                || !self.add_size(&mut size, &key)
+                || !self.add_size(&mut size, &value)
             {
                 break;
             }
@@ -61,7 +61,7 @@ impl Run<'_> {
                     .at(key.span, "")
                     .with_help(help)
             }),
-            _ => self.required(key, Type::String, "a key"),
+            _ => self.evaluate_as(key, Type::String, "a key"),
         }
     }
 }

@@ -2,24 +2,24 @@
 
 use pravo_diag::Span;
 
-use super::Run;
+use super::Evaluation;
 use crate::syntax::{Expression, For};
 use crate::types::Type;
 use crate::value::{Marks, Value};
 
 /// The text up to the first unknown part.
 #[derive(Default)]
-struct Joined {
+struct JoinedText {
     text: String,
     marks: Marks,
     is_unknown: bool,
 }
 
-impl Run<'_> {
+impl Evaluation<'_> {
     pub(super) fn template(&mut self, parts: &[Expression]) -> Value {
-        let mut joined = Joined::default();
+        let mut joined = JoinedText::default();
         for part in parts {
-            let value = self.value(part);
+            let value = self.evaluate(part);
             self.append(&mut joined, &value, part.span);
         }
         if joined.is_unknown {
@@ -32,10 +32,10 @@ impl Run<'_> {
 
     pub(super) fn repetition(&mut self, each: &For) -> Value {
         let parts = self.comprehension(each);
-        let mut joined = Joined {
+        let mut joined = JoinedText {
             marks: parts.marks(),
             is_unknown: !parts.is_known(),
-            ..Joined::default()
+            ..JoinedText::default()
         };
         for part in parts.as_sequence().unwrap_or_default() {
             self.append(&mut joined, part, each.value.span);
@@ -48,10 +48,10 @@ impl Run<'_> {
         .marked(joined.marks)
     }
 
-    fn append(&mut self, joined: &mut Joined, part: &Value, span: Span) {
+    fn append(&mut self, joined: &mut JoinedText, part: &Value, span: Span) {
         joined.marks |= part.marks();
         let part = if part.is_known() {
-            self.require(part, Type::String, "a value in a template", span)
+            self.convert_required(part, Type::String, "a value in a template", span)
         } else {
             part.clone()
         };

@@ -8,14 +8,14 @@ use std::iter::repeat_n;
 use unicode_segmentation::UnicodeSegmentation;
 
 use super::spacing::spaced;
-use super::tokens::{Kind, Token};
+use super::tokens::{Token, TokenKind};
 use crate::limits::SOURCE_BYTES;
 
 /// The text of a file, or `None` if it would be too large to be parsed.
 pub(super) fn write(tokens: &[Token]) -> Option<String> {
     // Each blank at the very end of the file stays, as a space.
     let (tokens, blanks) = match tokens {
-        [rest @ .., last] if last.kind == Kind::TrailingSpace => (rest, last.text.len()),
+        [rest @ .., last] if last.kind == TokenKind::TrailingSpace => (rest, last.text.len()),
         _ => (tokens, 0),
     };
     let mut draft = Draft::default();
@@ -51,14 +51,14 @@ impl Margin {
         // What follows an aligned `=` has no effect, even with a heredoc: `a = 1 } : <<E⏎${`.
         let counted = line.iter().take(aligned_equals(line).unwrap_or(line.len()));
         // In `<<E⏎${f(⏎1)}`, the opening brackets are overlooked, but the closing ones count.
-        self.depth += balance(counted.take_while(|token| token.kind != Kind::OpenHeredoc));
+        self.depth += balance(counted.take_while(|token| token.kind != TokenKind::OpenHeredoc));
         while self.levels.pop_if(|end| *end >= self.depth).is_some() {}
         let spaces = 2 * self.levels.len();
         if self.depth > before {
             self.levels.push(before);
         }
         match line {
-            [only] if only.kind == Kind::LineBreak => 0,
+            [only] if only.kind == TokenKind::LineBreak => 0,
             _ => spaces,
         }
     }
@@ -72,7 +72,7 @@ enum Column {
 }
 
 /// A place in the draft where spaces are inserted.
-struct Stop {
+struct TabStop {
     column: Column,
     line: usize,
     offset: usize,
@@ -85,7 +85,7 @@ struct Stop {
 #[derive(Default)]
 struct Draft {
     text: String,
-    stops: Vec<Stop>,
+    stops: Vec<TabStop>,
 }
 
 impl Draft {
@@ -101,7 +101,7 @@ impl Draft {
                 _ => None,
             };
             if let Some((column, padding)) = stop {
-                self.stops.push(Stop {
+                self.stops.push(TabStop {
                     column,
                     line,
                     offset: self.text.len(),
@@ -170,12 +170,14 @@ impl Draft {
 
 /// The first `=` is aligned if the brackets after it balance: `a = [1]`, but not `a = [` or `a = 1 }`.
 fn aligned_equals(line: &[Token]) -> Option<usize> {
-    let index = line.iter().position(|token| token.kind == Kind::Equals)?;
+    let index = line
+        .iter()
+        .position(|token| token.kind == TokenKind::Equals)?;
     (balance(line.iter().skip(index)) == 0).then_some(index)
 }
 
 /// A comment is aligned if it is the last of several tokens: `a = 1 # c`. A line break after
 /// `/* c */` is a token of its own, so that kind is only aligned at the very end of a file.
 fn aligned_comment(line: &[Token]) -> Option<usize> {
-    matches!(line, [_, .., last] if last.kind == Kind::Comment).then(|| line.len() - 1)
+    matches!(line, [_, .., last] if last.kind == TokenKind::Comment).then(|| line.len() - 1)
 }

@@ -3,19 +3,19 @@
 //! They must be equal except for their spans, for `"${…}"` and parentheses around the whole value
 //! of an attribute, and for the spelling of a variable's type.
 
-use super::rewrite::{Place, implied_element};
+use super::rewrite::{BodyPosition, implied_element};
 use crate::limits::with_stack;
 use crate::syntax::{Attribute, Block, Body, Expression, ExpressionKind, For, Step, StepKind};
 
 pub(super) fn is_same(old: &Body, new: &Body) -> bool {
-    same_body(old, new, Place::File)
+    same_body(old, new, BodyPosition::File)
 }
 
 fn pairwise<T>(old: &[T], new: &[T], same: impl Fn(&T, &T) -> bool) -> bool {
     old.len() == new.len() && old.iter().zip(new).all(|(old, new)| same(old, new))
 }
 
-fn same_body(old: &Body, new: &Body, place: Place) -> bool {
+fn same_body(old: &Body, new: &Body, place: BodyPosition) -> bool {
     let (Ok(old), Ok(new)) = (old.content(|_| None), new.content(|_| None)) else {
         return false;
     };
@@ -26,22 +26,22 @@ fn same_body(old: &Body, new: &Body, place: Place) -> bool {
     })
 }
 
-fn same_block(old: &Block, new: &Block, place: Place) -> bool {
+fn same_block(old: &Block, new: &Block, place: BodyPosition) -> bool {
     old.kind.text == new.kind.text
         && pairwise(&old.labels, &new.labels, |old, new| old.text == new.text)
         && with_stack(|| same_body(&old.body, &new.body, place.inside(old)))
 }
 
-fn same_attribute(old: &Attribute, new: &Attribute, place: Place) -> bool {
+fn same_attribute(old: &Attribute, new: &Attribute, place: BodyPosition) -> bool {
     old.name.text == new.name.text
         && if place.has_type_in(old) {
             same(&old.value, &new.value) || is_current_type(&old.value, &new.value)
         } else {
-            same(bare(&old.value), bare(&new.value))
+            same(without_wrappers(&old.value), without_wrappers(&new.value))
         }
 }
 
-fn bare(mut expression: &Expression) -> &Expression {
+fn without_wrappers(mut expression: &Expression) -> &Expression {
     while let ExpressionKind::Interpolation(inner) | ExpressionKind::Parentheses(inner) =
         &expression.kind
     {

@@ -9,18 +9,18 @@ use std::sync::LazyLock;
 use pravo_diag::Span;
 use regex::Regex;
 
-use super::tokens::{Kind, Token, Tokens};
+use super::tokens::{Token, TokenKind, Tokens};
 use crate::syntax::{Attribute, Block, Body, ExpressionKind};
 
 /// Where a body is. Only a `variable` block at the top of a file has a type.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Place {
+pub(super) enum BodyPosition {
     File,
     Variable,
     Elsewhere,
 }
 
-impl Place {
+impl BodyPosition {
     pub(super) fn inside(self, block: &Block) -> Self {
         match (self, &*block.kind.text) {
             (Self::File, "variable") => Self::Variable,
@@ -33,7 +33,7 @@ impl Place {
     }
 }
 
-struct Edit<'t> {
+struct TokenEdit<'t> {
     old: Range<usize>,
     new: Vec<Token<'t>>,
 }
@@ -56,9 +56,9 @@ pub(super) fn apply<'t>(body: &Body, tokens: &Tokens<'t>) -> Vec<Token<'t>> {
 }
 
 /// The edits of a file, by the index of the first token that each replaces.
-fn find_edits<'t>(body: &Body, tokens: &Tokens<'t>) -> HashMap<usize, Edit<'t>> {
+fn find_edits<'t>(body: &Body, tokens: &Tokens<'t>) -> HashMap<usize, TokenEdit<'t>> {
     let mut edits = HashMap::new();
-    let mut pending = vec![(body.clone(), Place::File)];
+    let mut pending = vec![(body.clone(), BodyPosition::File)];
     while let Some((body, place)) = pending.pop() {
         // In the native syntax, this only fails if labels are counted.
         let content = body.content(|_| None).unwrap_or_default();
@@ -75,16 +75,16 @@ fn find_edits<'t>(body: &Body, tokens: &Tokens<'t>) -> HashMap<usize, Edit<'t>> 
 }
 
 /// Labels are quoted, and comments before them go: `b /* c */ x {}` becomes `b "x" {}`.
-fn edit_labels<'t>(block: &Block, tokens: &Tokens<'t>) -> Option<Edit<'t>> {
+fn edit_labels<'t>(block: &Block, tokens: &Tokens<'t>) -> Option<TokenEdit<'t>> {
     let end = block.labels.last()?.span.end;
     let quoted = block.labels.iter().flat_map(|label| {
         [
-            Token::new(Kind::OpenQuote, "\""),
-            Token::new(Kind::Text, escaped(&label.text)),
-            Token::new(Kind::CloseQuote, "\""),
+            Token::new(TokenKind::OpenQuote, "\""),
+            Token::new(TokenKind::Text, escaped(&label.text)),
+            Token::new(TokenKind::CloseQuote, "\""),
         ]
     });
-    Some(Edit {
+    Some(TokenEdit {
         old: tokens.index_at(block.kind.span.end)..tokens.index_at(end),
         new: quoted.collect(),
     })
@@ -115,21 +115,25 @@ fn is_visible(c: char) -> bool {
 }
 
 /// Only a whole value is rewritten: `a = "${x}"`, but not `a = ["${x}"]`.
-fn edit_value<'t>(attribute: &Attribute, place: Place, tokens: &Tokens<'t>) -> Option<Edit<'t>> {
+fn edit_value<'t>(
+    attribute: &Attribute,
+    place: BodyPosition,
+    tokens: &Tokens<'t>,
+) -> Option<TokenEdit<'t>> {
     let Span { start, end, .. } = attribute.value.span;
     let old = tokens.index_at(start)..tokens.index_at(end);
     let value = tokens.all.get(old.clone())?;
     let new = match (&attribute.value.kind, value) {
         _ if place.has_type_in(attribute) => current_type(value)?,
         (ExpressionKind::Interpolation(_), [_, open, inside @ .., close, _])
-            if (open.kind, close.kind) == (Kind::OpenSequence, Kind::CloseSequence) =>
+            if (open.kind, close.kind) == (TokenKind::OpenSequence, TokenKind::CloseSequence) =>
         {
             let bare = bare_value(inside)?;
             can_stand_alone(&bare, tokens.all.get(old.end..)?).then_some(bare)?
         }
         _ => return None,
     };
-    Some(Edit { old, new })
+    Some(TokenEdit { old, new })
 }
 
 /// `list` means `list(any)`, and `"list"` means `list(string)`. There is no such rule for `"set"`.
@@ -145,13 +149,13 @@ pub(super) fn implied_element(name: &str, is_quoted: bool) -> Option<&'static st
 fn current_type<'t>(value: &[Token<'t>]) -> Option<Vec<Token<'t>>> {
     let name = match value {
         [name] => name,
-        [quote, name, _] if quote.kind == Kind::OpenQuote => name,
+        [quote, name, _] if quote.kind == TokenKind::OpenQuote => name,
         _ => return None,
     };
-    let mut result = vec![Token::new(Kind::Name, name.text.clone())];
+    let mut result = vec![Token::new(TokenKind::Name, name.text.clone())];
     if name.text != "string" {
-        let element = implied_element(&name.text, name.kind == Kind::Text)?;
-        result.extend(parenthesized(&[Token::new(Kind::Name, element)]));
+        let element = implied_element(&name.text, name.kind == TokenKind::Text)?;
+        result.extend(parenthesized(&[Token::new(TokenKind::Name, element)]));
     }
     Some(result)
 }
@@ -162,11 +166,11 @@ fn bare_value<'t>(inside: &[Token<'t>]) -> Option<Vec<Token<'t>>> {
         return None;
     }
     // Line breaks at either end go: `"${⏎x⏎}"` becomes `x`.
-    let stays = |token: &Token| token.kind != Kind::LineBreak;
+    let stays = |token: &Token| token.kind != TokenKind::LineBreak;
     let value = inside.get(inside.iter().position(stays)?..=inside.iter().rposition(stays)?)?;
     // Any other calls for parentheses, as in `([⏎1])`, unless both ends have one: `(⏎1) + (2)`.
     Some(match (value.first()?.kind, value.last()?.kind) {
-        (Kind::OpenParenthesis, Kind::CloseParenthesis) => value.to_vec(),
+        (TokenKind::OpenParenthesis, TokenKind::CloseParenthesis) => value.to_vec(),
         _ if value.iter().all(stays) => value.to_vec(),
         _ => parenthesized(value),
     })
@@ -174,9 +178,10 @@ fn bare_value<'t>(inside: &[Token<'t>]) -> Option<Vec<Token<'t>>> {
 
 /// Whether a heredoc outside of quotes has `${` or `%{` in it, as in `f(<<E⏎${x}⏎E⏎)`.
 fn has_heredoc_template(tokens: &[Token]) -> bool {
-    let quoting =
-        |kind| isize::from(kind == Kind::OpenQuote) - isize::from(kind == Kind::CloseQuote);
-    outermost(tokens, quoting).any(|token| token.kind == Kind::OpenSequence)
+    let quoting = |kind| {
+        isize::from(kind == TokenKind::OpenQuote) - isize::from(kind == TokenKind::CloseQuote)
+    };
+    outermost(tokens, quoting).any(|token| token.kind == TokenKind::OpenSequence)
 }
 
 /// Whether a value can be parsed without `"${…}"` around it, which Terraform does not check.
@@ -185,16 +190,16 @@ fn can_stand_alone(value: &[Token], following: &[Token]) -> bool {
     let successors = value.iter().chain(following).skip(1).map(|next| next.kind);
     let heredocs_end = value
         .iter()
-        .zip(successors.chain([Kind::TrailingSpace]))
-        .all(|(token, next)| token.kind != Kind::CloseHeredoc || next == Kind::LineBreak);
+        .zip(successors.chain([TokenKind::TrailingSpace]))
+        .all(|(token, next)| token.kind != TokenKind::CloseHeredoc || next == TokenKind::LineBreak);
 
     // Outside of brackets, the end of a line ends the attribute. That cuts off the rest of
     // `x + # c⏎y`, and the brace of `b { a = x # c⏎}`.
     let rest_of_line = following.iter().take_while(|token| !token.ends_line());
-    let is_whole = outermost(value, Kind::nesting)
+    let is_whole = outermost(value, TokenKind::nesting)
         .chain(rest_of_line)
         .skip_while(|token| !token.ends_line())
-        .all(|token| matches!(token.kind, Kind::Comment | Kind::TrailingSpace));
+        .all(|token| matches!(token.kind, TokenKind::Comment | TokenKind::TrailingSpace));
 
     heredocs_end && is_whole
 }
@@ -202,7 +207,7 @@ fn can_stand_alone(value: &[Token], following: &[Token]) -> bool {
 /// The tokens before which nothing is open, given how much each kind opens or closes.
 fn outermost<'t>(
     tokens: &'t [Token<'t>],
-    nesting: fn(Kind) -> isize,
+    nesting: fn(TokenKind) -> isize,
 ) -> impl Iterator<Item = &'t Token<'t>> {
     let mut depth = 0;
     tokens.iter().filter(move |token| {
@@ -213,7 +218,7 @@ fn outermost<'t>(
 }
 
 fn parenthesized<'t>(tokens: &[Token<'t>]) -> Vec<Token<'t>> {
-    let open = Token::new(Kind::OpenParenthesis, "(");
-    let close = Token::new(Kind::CloseParenthesis, ")");
+    let open = Token::new(TokenKind::OpenParenthesis, "(");
+    let close = Token::new(TokenKind::CloseParenthesis, ")");
     [&[open], tokens, &[close]].concat()
 }

@@ -3,7 +3,7 @@
 //! Each token has a role, which gives it a left and a right edge. Where two edges meet, the
 //! stronger one decides whether there is a space.
 
-use super::tokens::{Kind, Token};
+use super::tokens::{Token, TokenKind};
 use crate::syntax::number_length;
 
 /// What one side of a token asks for, from the weakest to the strongest.
@@ -33,9 +33,9 @@ pub(super) fn spaced<'l, 't>(line: &'l [Token<'t>]) -> impl Iterator<Item = (boo
 }
 
 /// The table of roles: the left and the right edge of a token, given its neighbours on the line.
-fn edges(previous: Option<Kind>, token: &Token, next: Option<&Token>) -> (Edge, Edge) {
+fn edges(previous: Option<TokenKind>, token: &Token, next: Option<&Token>) -> (Edge, Edge) {
     use Edge::*;
-    use Kind::*;
+    use TokenKind::*;
 
     match (previous, token.kind) {
         // A call: `f(x)`. Keywords look the same: `if(x)`.

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use crate::syntax::{leading_identifier, number_length};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(super) enum TokenKind {
     Name,
     Number,
     /// One that starts with `#` or `//` includes its line break.
@@ -44,7 +44,7 @@ pub(super) enum Kind {
     TrailingSpace,
 }
 
-impl Kind {
+impl TokenKind {
     /// How many brackets of any kind this opens, or closes if it is negative.
     pub(super) fn nesting(self) -> isize {
         match self {
@@ -60,12 +60,12 @@ impl Kind {
 
 #[derive(Clone, Debug)]
 pub(super) struct Token<'t> {
-    pub(super) kind: Kind,
+    pub(super) kind: TokenKind,
     pub(super) text: Cow<'t, str>,
 }
 
 impl<'t> Token<'t> {
-    pub(super) fn new(kind: Kind, text: impl Into<Cow<'t, str>>) -> Self {
+    pub(super) fn new(kind: TokenKind, text: impl Into<Cow<'t, str>>) -> Self {
         Self {
             kind,
             text: text.into(),
@@ -74,7 +74,7 @@ impl<'t> Token<'t> {
 
     /// The line breaks in a heredoc or in `/* */` do not count, so these are part of one long line.
     pub(super) fn ends_line(&self) -> bool {
-        matches!(self.kind, Kind::LineBreak | Kind::Comment) && self.text.ends_with('\n')
+        matches!(self.kind, TokenKind::LineBreak | TokenKind::Comment) && self.text.ends_with('\n')
     }
 }
 
@@ -95,7 +95,7 @@ impl Tokens<'_> {
 
 /// What has been opened and not closed yet.
 #[derive(Clone, Copy)]
-enum Inside<'t> {
+enum OpenConstruct<'t> {
     Braces,
     Sequence,
     Quotes,
@@ -103,31 +103,31 @@ enum Inside<'t> {
 }
 
 /// Each symbol comes before those that it starts with.
-const SYMBOLS: &[(&str, Kind)] = &[
-    ("\n", Kind::LineBreak),
-    ("\r\n", Kind::LineBreak),
-    ("\"", Kind::OpenQuote),
-    ("==", Kind::Operator),
-    ("=>", Kind::Arrow),
-    ("=", Kind::Equals),
-    ("...", Kind::Ellipsis),
-    (".", Kind::Dot),
-    (",", Kind::Comma),
-    ("{", Kind::OpenBrace),
-    ("}", Kind::CloseBrace),
-    ("[", Kind::OpenBracket),
-    ("]", Kind::CloseBracket),
-    ("(", Kind::OpenParenthesis),
-    (")", Kind::CloseParenthesis),
-    ("~}", Kind::CloseSequence),
-    ("::", Kind::DoubleColon),
-    ("!=", Kind::Operator),
-    ("!", Kind::Not),
-    ("-", Kind::Minus),
-    ("<=", Kind::Operator),
-    (">=", Kind::Operator),
-    ("&&", Kind::Operator),
-    ("||", Kind::Operator),
+const SYMBOLS: &[(&str, TokenKind)] = &[
+    ("\n", TokenKind::LineBreak),
+    ("\r\n", TokenKind::LineBreak),
+    ("\"", TokenKind::OpenQuote),
+    ("==", TokenKind::Operator),
+    ("=>", TokenKind::Arrow),
+    ("=", TokenKind::Equals),
+    ("...", TokenKind::Ellipsis),
+    (".", TokenKind::Dot),
+    (",", TokenKind::Comma),
+    ("{", TokenKind::OpenBrace),
+    ("}", TokenKind::CloseBrace),
+    ("[", TokenKind::OpenBracket),
+    ("]", TokenKind::CloseBracket),
+    ("(", TokenKind::OpenParenthesis),
+    (")", TokenKind::CloseParenthesis),
+    ("~}", TokenKind::CloseSequence),
+    ("::", TokenKind::DoubleColon),
+    ("!=", TokenKind::Operator),
+    ("!", TokenKind::Not),
+    ("-", TokenKind::Minus),
+    ("<=", TokenKind::Operator),
+    (">=", TokenKind::Operator),
+    ("&&", TokenKind::Operator),
+    ("||", TokenKind::Operator),
 ];
 
 pub(super) fn split(text: &str) -> Tokens<'_> {
@@ -136,18 +136,20 @@ pub(super) fn split(text: &str) -> Tokens<'_> {
     let mut rest = text.strip_prefix('\u{feff}').unwrap_or(text);
     while !rest.is_empty() {
         let (kind, length) = match open.last() {
-            Some(Inside::Quotes) => in_quotes(rest),
-            Some(Inside::Heredoc { marker }) => {
+            Some(OpenConstruct::Quotes) => in_quotes(rest),
+            Some(OpenConstruct::Heredoc { marker }) => {
                 let last = tokens.all.last();
                 let starts_line = last.is_some_and(|last| last.text.ends_with('\n'));
                 in_heredoc(rest, starts_line.then_some(*marker))
             }
             inside => match rest.trim_start_matches([' ', '\t']) {
-                "" => (Kind::TrailingSpace, rest.len()),
+                "" => (TokenKind::TrailingSpace, rest.len()),
                 code => {
                     rest = code;
                     match (in_code(code), inside) {
-                        ((Kind::CloseBrace, _), Some(Inside::Sequence)) => (Kind::CloseSequence, 1),
+                        ((TokenKind::CloseBrace, _), Some(OpenConstruct::Sequence)) => {
+                            (TokenKind::CloseSequence, 1)
+                        }
                         (token, _) => token,
                     }
                 }
@@ -156,13 +158,16 @@ pub(super) fn split(text: &str) -> Tokens<'_> {
         // Taking at least one character ensures progress, whatever the text is.
         let (token, after) = rest.split_at(rest.ceil_char_boundary(length.max(1)));
         match kind {
-            Kind::OpenBrace => open.push(Inside::Braces),
-            Kind::OpenSequence => open.push(Inside::Sequence),
-            Kind::OpenQuote => open.push(Inside::Quotes),
-            Kind::OpenHeredoc => open.push(Inside::Heredoc {
+            TokenKind::OpenBrace => open.push(OpenConstruct::Braces),
+            TokenKind::OpenSequence => open.push(OpenConstruct::Sequence),
+            TokenKind::OpenQuote => open.push(OpenConstruct::Quotes),
+            TokenKind::OpenHeredoc => open.push(OpenConstruct::Heredoc {
                 marker: leading_identifier(token.trim_start_matches(['<', '-'])),
             }),
-            Kind::CloseBrace | Kind::CloseSequence | Kind::CloseQuote | Kind::CloseHeredoc => {
+            TokenKind::CloseBrace
+            | TokenKind::CloseSequence
+            | TokenKind::CloseQuote
+            | TokenKind::CloseHeredoc => {
                 open.pop();
             }
             _ => {}
@@ -175,51 +180,53 @@ pub(super) fn split(text: &str) -> Tokens<'_> {
 }
 
 /// The kind and the length of the first token, outside of templates.
-fn in_code(text: &str) -> (Kind, usize) {
+fn in_code(text: &str) -> (TokenKind, usize) {
     match text.as_bytes() {
-        [b'#', ..] | [b'/', b'/', ..] => (Kind::Comment, line_length(text)),
+        [b'#', ..] | [b'/', b'/', ..] => (TokenKind::Comment, line_length(text)),
         [b'/', b'*', ..] => {
             let inside = text.get(2..).and_then(|inside| inside.find("*/"));
-            (Kind::Comment, inside.map_or(text.len(), |end| end + 4))
+            (TokenKind::Comment, inside.map_or(text.len(), |end| end + 4))
         }
-        [b'<', b'<', ..] => (Kind::OpenHeredoc, line_length(text)),
-        digits @ [b'0'..=b'9', ..] => (Kind::Number, number_length(digits)),
+        [b'<', b'<', ..] => (TokenKind::OpenHeredoc, line_length(text)),
+        digits @ [b'0'..=b'9', ..] => (TokenKind::Number, number_length(digits)),
         _ => match leading_identifier(text) {
             "" => SYMBOLS
                 .iter()
                 .find(|(symbol, _)| text.starts_with(symbol))
-                .map_or((Kind::Operator, 1), |(symbol, kind)| (*kind, symbol.len())),
-            name => (Kind::Name, name.len()),
+                .map_or((TokenKind::Operator, 1), |(symbol, kind)| {
+                    (*kind, symbol.len())
+                }),
+            name => (TokenKind::Name, name.len()),
         },
     }
 }
 
-fn in_quotes(text: &str) -> (Kind, usize) {
+fn in_quotes(text: &str) -> (TokenKind, usize) {
     if text.starts_with('"') {
-        (Kind::CloseQuote, 1)
+        (TokenKind::CloseQuote, 1)
     } else {
         in_template(text, true)
     }
 }
 
 /// `marker` is given at the start of a line, which is where the heredoc can end.
-fn in_heredoc(text: &str, marker: Option<&str>) -> (Kind, usize) {
+fn in_heredoc(text: &str, marker: Option<&str>) -> (TokenKind, usize) {
     match marker.and_then(|marker| text.lines().next().filter(|line| line.trim() == marker)) {
-        Some(line) => (Kind::CloseHeredoc, line.len()),
+        Some(line) => (TokenKind::CloseHeredoc, line.len()),
         None => in_template(text, false),
     }
 }
 
 /// The start of a sequence, or the text up to the next one, the closing quote or the next line.
-fn in_template(text: &str, is_quoted: bool) -> (Kind, usize) {
+fn in_template(text: &str, is_quoted: bool) -> (TokenKind, usize) {
     let mut length = 0;
     loop {
         length += match text.as_bytes().get(length..).unwrap_or_default() {
-            [b'$' | b'%', b'{', b'~', ..] if length == 0 => return (Kind::OpenSequence, 3),
-            [b'$' | b'%', b'{', ..] if length == 0 => return (Kind::OpenSequence, 2),
-            [b'$' | b'%', b'{', ..] | [] => return (Kind::Text, length),
-            [b'"', ..] if is_quoted => return (Kind::Text, length),
-            [b'\n', ..] => return (Kind::Text, length + 1),
+            [b'$' | b'%', b'{', b'~', ..] if length == 0 => return (TokenKind::OpenSequence, 3),
+            [b'$' | b'%', b'{', ..] if length == 0 => return (TokenKind::OpenSequence, 2),
+            [b'$' | b'%', b'{', ..] | [] => return (TokenKind::Text, length),
+            [b'"', ..] if is_quoted => return (TokenKind::Text, length),
+            [b'\n', ..] => return (TokenKind::Text, length + 1),
             [b'$', b'$', b'{', ..] | [b'%', b'%', b'{', ..] => 3,
             [b'\\', _, ..] if is_quoted => 2,
             _ => 1,

@@ -143,6 +143,6 @@ impl Arguments<'_> {
 }
 
 /// For a function whose result has the type of its first argument.
-pub(super) fn first_type(a: &Arguments<'_>) -> Result<Type> {
-    a.ty(0).cloned()
+pub(super) fn first_type(args: &Arguments<'_>) -> Result<Type> {
+    args.ty(0).cloned()
 }

@@ -1,7 +1,7 @@
 //! Functions that change the type or the marks of a value.
 
 use super::arguments::Arguments;
-use super::signature::{Extent, Function, Kind, Parameter, RAW, function};
+use super::signature::{Extent, Function, Parameter, RAW, StaticType, function};
 use crate::failure::Result;
 use crate::types::Type;
 use crate::value::{Marks, Value};
@@ -9,52 +9,61 @@ use crate::value::{Marks, Value};
 const VALUE: &[Parameter] = &[RAW.unmarked(Extent::Top)];
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    function("ephemeralasnull", &[RAW], Kind::Any, |a| {
-        a.value(0).map(without_ephemeral)
+    function("ephemeralasnull", &[RAW], StaticType::Any, |args| {
+        args.value(0).map(without_ephemeral)
     })
     .nullable(),
-    function("issensitive", &[RAW], Kind::Bool, is_sensitive)
+    function("issensitive", &[RAW], StaticType::Bool, is_sensitive)
         .nullable()
-        .pays_itself(),
-    function("nonsensitive", &[RAW], Kind::Any, |a| {
-        a.value(0).map(not_sensitive)
+        .charges_own_work(),
+    function("nonsensitive", &[RAW], StaticType::Any, |args| {
+        args.value(0).map(not_sensitive)
     })
     .nullable()
-    .pays_itself(),
-    function("sensitive", &[RAW], Kind::Any, |a| {
-        Ok(a.value(0)?.clone().marked(Marks::SENSITIVE))
+    .charges_own_work(),
+    function("sensitive", &[RAW], StaticType::Any, |args| {
+        Ok(args.value(0)?.clone().marked(Marks::SENSITIVE))
     })
     .nullable()
-    .pays_itself(),
-    function("tobool", VALUE, Kind::Bool, |a| to(a, Type::Bool)).nullable(),
-    function("tolist", VALUE, Kind::Any, |a| {
-        to(a, Type::list(Type::Dynamic))
+    .charges_own_work(),
+    function("tobool", VALUE, StaticType::Bool, |args| {
+        convert_argument(args, Type::Bool)
     })
     .nullable(),
-    function("tomap", VALUE, Kind::Any, |a| {
-        to(a, Type::map(Type::Dynamic))
+    function("tolist", VALUE, StaticType::Any, |args| {
+        convert_argument(args, Type::list(Type::Dynamic))
     })
     .nullable(),
-    function("tonumber", VALUE, Kind::Number, |a| to(a, Type::Number)).nullable(),
-    function("toset", VALUE, Kind::Any, |a| {
-        to(a, Type::set(Type::Dynamic))
+    function("tomap", VALUE, StaticType::Any, |args| {
+        convert_argument(args, Type::map(Type::Dynamic))
     })
     .nullable(),
-    function("tostring", VALUE, Kind::String, |a| to(a, Type::String)).nullable(),
+    function("tonumber", VALUE, StaticType::Number, |args| {
+        convert_argument(args, Type::Number)
+    })
+    .nullable(),
+    function("toset", VALUE, StaticType::Any, |args| {
+        convert_argument(args, Type::set(Type::Dynamic))
+    })
+    .nullable(),
+    function("tostring", VALUE, StaticType::String, |args| {
+        convert_argument(args, Type::String)
+    })
+    .nullable(),
 ];
 
 /// An unknown argument loses what was known about it, even the type of its elements.
-fn to(a: &Arguments<'_>, ty: Type) -> Result<Value> {
-    let converted = a.converted(0, &ty)?;
-    Ok(if a.value(0)?.is_known() {
+fn convert_argument(args: &Arguments<'_>, ty: Type) -> Result<Value> {
+    let converted = args.converted(0, &ty)?;
+    Ok(if args.value(0)?.is_known() {
         converted
     } else {
         Value::unknown(ty)
     })
 }
 
-fn is_sensitive(a: &Arguments<'_>) -> Result<Value> {
-    let value = a.value(0)?;
+fn is_sensitive(args: &Arguments<'_>) -> Result<Value> {
+    let value = args.value(0)?;
     Ok(if value.is_known() || value.marks().sensitive {
         value.marks().sensitive.into()
     } else {

@@ -10,7 +10,7 @@ use sha2::{Digest, Sha256, Sha512};
 use super::arguments::{Arguments, invalid};
 use super::encodings::{from_base64, from_utf8, to_base64};
 use super::files::contents;
-use super::signature::{Function, Kind, NUMBER, Reach, STRING, function};
+use super::signature::{Function, FunctionReach, NUMBER, STRING, StaticType, function};
 use crate::failure::{Failure, Result, fail};
 use crate::limits::HASHED_BYTES;
 use crate::types::Type;
@@ -20,68 +20,82 @@ use crate::value::Value;
 const LONGEST_KEY: usize = 8 << 10;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    function("base64sha256", &[STRING], Kind::String, |a| {
-        Ok(to_base64(&Sha256::digest(a.text(0)?)))
+    function("base64sha256", &[STRING], StaticType::String, |args| {
+        Ok(to_base64(&Sha256::digest(args.text(0)?)))
     }),
-    function("base64sha512", &[STRING], Kind::String, |a| {
-        Ok(to_base64(&Sha512::digest(a.text(0)?)))
+    function("base64sha512", &[STRING], StaticType::String, |args| {
+        Ok(to_base64(&Sha512::digest(args.text(0)?)))
     }),
-    function("bcrypt", &[STRING], Kind::String, hash_password).rest(NUMBER),
-    function("filebase64sha256", &[STRING], Kind::String, |a| {
-        Ok(to_base64(&Sha256::digest(contents(a, HASHED_BYTES)?)))
+    function("bcrypt", &[STRING], StaticType::String, hash_password).rest(NUMBER),
+    function("filebase64sha256", &[STRING], StaticType::String, |args| {
+        Ok(to_base64(&Sha256::digest(contents(args, HASHED_BYTES)?)))
     })
-    .reaching(Reach::Files),
-    function("filebase64sha512", &[STRING], Kind::String, |a| {
-        Ok(to_base64(&Sha512::digest(contents(a, HASHED_BYTES)?)))
+    .reaching(FunctionReach::Files),
+    function("filebase64sha512", &[STRING], StaticType::String, |args| {
+        Ok(to_base64(&Sha512::digest(contents(args, HASHED_BYTES)?)))
     })
-    .reaching(Reach::Files),
-    function("filemd5", &[STRING], Kind::String, of_file::<Md5>).reaching(Reach::Files),
-    function("filesha1", &[STRING], Kind::String, of_file::<Sha1>).reaching(Reach::Files),
-    function("filesha256", &[STRING], Kind::String, of_file::<Sha256>).reaching(Reach::Files),
-    function("filesha512", &[STRING], Kind::String, of_file::<Sha512>).reaching(Reach::Files),
-    function("md5", &[STRING], Kind::String, of_text::<Md5>),
-    function("rsadecrypt", &[STRING, STRING], Kind::String, decrypt),
-    function("sha1", &[STRING], Kind::String, of_text::<Sha1>),
-    function("sha256", &[STRING], Kind::String, of_text::<Sha256>),
-    function("sha512", &[STRING], Kind::String, of_text::<Sha512>),
-    function("uuid", &[], Kind::String, |a| {
-        Ok(a.host().random().map_or_else(
+    .reaching(FunctionReach::Files),
+    function("filemd5", &[STRING], StaticType::String, of_file::<Md5>)
+        .reaching(FunctionReach::Files),
+    function("filesha1", &[STRING], StaticType::String, of_file::<Sha1>)
+        .reaching(FunctionReach::Files),
+    function(
+        "filesha256",
+        &[STRING],
+        StaticType::String,
+        of_file::<Sha256>,
+    )
+    .reaching(FunctionReach::Files),
+    function(
+        "filesha512",
+        &[STRING],
+        StaticType::String,
+        of_file::<Sha512>,
+    )
+    .reaching(FunctionReach::Files),
+    function("md5", &[STRING], StaticType::String, of_text::<Md5>),
+    function("rsadecrypt", &[STRING, STRING], StaticType::String, decrypt),
+    function("sha1", &[STRING], StaticType::String, of_text::<Sha1>),
+    function("sha256", &[STRING], StaticType::String, of_text::<Sha256>),
+    function("sha512", &[STRING], StaticType::String, of_text::<Sha512>),
+    function("uuid", &[], StaticType::String, |args| {
+        Ok(args.host().random().map_or_else(
             || Value::unknown(Type::String),
             |bytes| uuid(u128::from_be_bytes(bytes), 4),
         ))
     }),
-    function("uuidv5", &[STRING, STRING], Kind::String, named_uuid),
+    function("uuidv5", &[STRING, STRING], StaticType::String, named_uuid),
 ];
 
-fn of_text<D: Digest>(a: &Arguments<'_>) -> Result<Value> {
-    Ok(Value::string(hex::encode(D::digest(a.text(0)?))))
+fn of_text<D: Digest>(args: &Arguments<'_>) -> Result<Value> {
+    Ok(Value::string(hex::encode(D::digest(args.text(0)?))))
 }
 
-fn of_file<D: Digest>(a: &Arguments<'_>) -> Result<Value> {
+fn of_file<D: Digest>(args: &Arguments<'_>) -> Result<Value> {
     Ok(Value::string(hex::encode(D::digest(contents(
-        a,
+        args,
         HASHED_BYTES,
     )?))))
 }
 
-fn hash_password(a: &Arguments<'_>) -> Result<Value> {
-    let Some(salt) = a.host().random() else {
+fn hash_password(args: &Arguments<'_>) -> Result<Value> {
+    let Some(salt) = args.host().random() else {
         return Ok(Value::unknown(Type::String));
     };
-    let cost = match a.rest(1) {
+    let cost = match args.rest(1) {
         [] => 10,
-        [_] => match a.integer(1)? {
+        [_] => match args.integer(1)? {
             ..4 => 10,
             cost @ 4..32 => cost as u32,
             _ => return Err(invalid(1, "the cost is at most 31")),
         },
         _ => return fail("it takes at most 2 arguments"),
     };
-    let password = a.text(0)?;
+    let password = args.text(0)?;
     if password.len() > 72 {
         return Err(invalid(0, "it is longer than 72 bytes"));
     }
-    a.budget().spend(500_usize.saturating_mul(1 << cost))?;
+    args.budget().spend(500_usize.saturating_mul(1 << cost))?;
     let hash = bcrypt::hash_with_salt(password, cost, salt)
         .map_err(|error| Failure::new(error.to_string()))?;
     Ok(Value::string(
@@ -89,13 +103,13 @@ fn hash_password(a: &Arguments<'_>) -> Result<Value> {
     ))
 }
 
-fn decrypt(a: &Arguments<'_>) -> Result<Value> {
-    let ciphertext = from_base64(a.text(0)?)?;
-    let pem = a.text(1)?.trim();
+fn decrypt(args: &Arguments<'_>) -> Result<Value> {
+    let ciphertext = from_base64(args.text(0)?)?;
+    let pem = args.text(1)?.trim();
     if pem.len() > LONGEST_KEY {
         return Err(Failure::unsupported("the key is too long"));
     }
-    a.budget().spend(pem.len().pow(2) / 32)?;
+    args.budget().spend(pem.len().pow(2) / 32)?;
     let key = RsaPrivateKey::from_pkcs1_pem(pem)
         .ok()
         .or_else(|| RsaPrivateKey::from_pkcs8_pem(pem).ok());
@@ -139,8 +153,8 @@ fn parse_uuid(text: &str) -> Option<u128> {
     bytes.try_into().ok().map(u128::from_be_bytes)
 }
 
-fn named_uuid(a: &Arguments<'_>) -> Result<Value> {
-    let namespace = match a.text(0)? {
+fn named_uuid(args: &Arguments<'_>) -> Result<Value> {
+    let namespace = match args.text(0)? {
         "dns" => 0x6ba7b810_9dad_11d1_80b4_00c04fd430c8,
         "url" => 0x6ba7b811_9dad_11d1_80b4_00c04fd430c8,
         "oid" => 0x6ba7b812_9dad_11d1_80b4_00c04fd430c8,
@@ -154,7 +168,7 @@ fn named_uuid(a: &Arguments<'_>) -> Result<Value> {
     };
     let hash = Sha1::new()
         .chain_update(namespace.to_be_bytes())
-        .chain_update(a.text(1)?)
+        .chain_update(args.text(1)?)
         .finalize();
     Ok(uuid(
         hash.iter()

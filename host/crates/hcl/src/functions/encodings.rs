@@ -9,7 +9,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use pravo_cue_library as cue;
 
 use super::arguments::{Arguments, invalid};
-use super::signature::{Function, Kind, STRING, function};
+use super::signature::{Function, STRING, StaticType, function};
 use crate::failure::{Failure, Result, quoted};
 use crate::types::Type;
 use crate::value::{Name, Value, normalized};
@@ -26,28 +26,28 @@ const ESCAPED_IN_QUERY: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b' ');
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    function("base64decode", &[STRING], Kind::String, |a| {
-        from_utf8(&from_base64(a.text(0)?)?)
+    function("base64decode", &[STRING], StaticType::String, |args| {
+        from_utf8(&from_base64(args.text(0)?)?)
     }),
-    function("base64encode", &[STRING], Kind::String, |a| {
-        Ok(to_base64(a.text(0)?.as_bytes()))
+    function("base64encode", &[STRING], StaticType::String, |args| {
+        Ok(to_base64(args.text(0)?.as_bytes()))
     }),
-    function("csvdecode", &[STRING], Kind::Any, decode_csv),
+    function("csvdecode", &[STRING], StaticType::Any, decode_csv),
     function(
         "textdecodebase64",
         &[STRING, STRING],
-        Kind::String,
+        StaticType::String,
         decode_text,
     ),
     function(
         "textencodebase64",
         &[STRING, STRING],
-        Kind::String,
+        StaticType::String,
         encode_text,
     ),
-    function("urlencode", &[STRING], Kind::String, |a| {
+    function("urlencode", &[STRING], StaticType::String, |args| {
         Ok(Value::string(
-            utf8_percent_encode(a.text(0)?, ESCAPED_IN_QUERY)
+            utf8_percent_encode(args.text(0)?, ESCAPED_IN_QUERY)
                 .to_string()
                 .replace(' ', "+"),
         ))
@@ -98,12 +98,12 @@ impl Charset {
     }
 
     /// The web gives a meaning to some codes that are unassigned for Terraform.
-    fn note_leniency(&self, a: &Arguments<'_>, text: &str, bytes: &[u8]) {
+    fn note_leniency(&self, args: &Arguments<'_>, text: &str, bytes: &[u8]) {
         let is_single_byte = matches!(self, Self::Other(encoding) if encoding.is_single_byte());
         if is_single_byte && text.contains(|c| ('\u{80}'..='\u{9f}').contains(&c))
             || self.decode(bytes).is_some_and(|decoded| decoded != text)
         {
-            a.evaluator
+            args.evaluator
                 .leniency
                 .set(Some("the encoding lacks one of the characters"));
         }
@@ -148,23 +148,23 @@ impl Charset {
     }
 }
 
-fn encode_text(a: &Arguments<'_>) -> Result<Value> {
-    let charset = Charset::named(a.text(1)?)?;
-    let text = a.text(0)?;
+fn encode_text(args: &Arguments<'_>) -> Result<Value> {
+    let charset = Charset::named(args.text(1)?)?;
+    let text = args.text(0)?;
     charset
         .encode(text)
-        .inspect(|bytes| charset.note_leniency(a, text, bytes))
+        .inspect(|bytes| charset.note_leniency(args, text, bytes))
         .as_deref()
         .map(to_base64)
         .ok_or_else(|| invalid(0, "it has a character that the encoding lacks"))
 }
 
-fn decode_text(a: &Arguments<'_>) -> Result<Value> {
-    let charset = Charset::named(a.text(1)?)?;
-    let bytes = from_base64(a.text(0)?)?;
+fn decode_text(args: &Arguments<'_>) -> Result<Value> {
+    let charset = Charset::named(args.text(1)?)?;
+    let bytes = from_base64(args.text(0)?)?;
     charset
         .decode(&bytes)
-        .inspect(|text| charset.note_leniency(a, text, &bytes))
+        .inspect(|text| charset.note_leniency(args, text, &bytes))
         .map(Value::string)
         .ok_or_else(|| invalid(0, "it is not valid in the encoding"))
 }
@@ -187,9 +187,9 @@ fn parts(list: &cue::Value) -> &[cue::Value] {
     }
 }
 
-fn decode_csv(a: &Arguments<'_>) -> Result<Value> {
-    let text = a.text(0)?;
-    a.budget().fit(text.matches([',', '\n']).count())?;
+fn decode_csv(args: &Arguments<'_>) -> Result<Value> {
+    let text = args.text(0)?;
+    args.budget().fit(text.matches([',', '\n']).count())?;
     let tables = cue::data::decode(cue::data::Format::Csv, text.as_bytes())
         .map_err(|error| invalid(0, error.to_string()))?;
     let (header, rows) = tables
@@ -201,7 +201,7 @@ fn decode_csv(a: &Arguments<'_>) -> Result<Value> {
         return Err(invalid(0, "two columns have the same name"));
     }
     let ty = Type::object(names.iter().map(|name| (name.clone(), Type::String)));
-    a.budget()
+    args.budget()
         .fit(ty.size_and_depth().0.saturating_mul(rows.len()))?;
     Ok(Value::list(
         ty,

@@ -4,7 +4,7 @@ use pravo_cue_library::packages::{base_name, clean_path, directory_name};
 
 use super::arguments::{Arguments, invalid};
 use super::encodings::to_base64;
-use super::signature::{Function, Kind, Reach, STRING, function};
+use super::signature::{Function, FunctionReach, STRING, StaticType, function};
 use crate::failure::{Result, quoted};
 use crate::host::{FileCall, FileError, FileKind, Moment};
 use crate::value::Value;
@@ -13,64 +13,67 @@ use crate::value::Value;
 const REQUEST: usize = 100;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    function("abspath", &[STRING], Kind::String, absolute),
-    function("basename", &[STRING], Kind::String, |a| {
-        Ok(Value::string(base_name(a.text(0)?)))
+    function("abspath", &[STRING], StaticType::String, absolute),
+    function("basename", &[STRING], StaticType::String, |args| {
+        Ok(Value::string(base_name(args.text(0)?)))
     }),
-    function("dirname", &[STRING], Kind::String, |a| {
-        Ok(Value::string(directory_name(a.text(0)?)))
+    function("dirname", &[STRING], StaticType::String, |args| {
+        Ok(Value::string(directory_name(args.text(0)?)))
     }),
-    function("file", &[STRING], Kind::String, |a| {
-        text(a).map(Value::string)
+    function("file", &[STRING], StaticType::String, |args| {
+        text(args).map(Value::string)
     })
-    .reaching(Reach::Files),
-    function("filebase64", &[STRING], Kind::String, |a| {
-        Ok(to_base64(&contents(a, a.budget().text_bytes())?))
+    .reaching(FunctionReach::Files),
+    function("filebase64", &[STRING], StaticType::String, |args| {
+        Ok(to_base64(&contents(args, args.budget().text_bytes())?))
     })
-    .reaching(Reach::Files),
-    function("fileexists", &[STRING], Kind::Bool, exists).reaching(Reach::Files),
-    function("pathexpand", &[STRING], Kind::String, |a| {
-        expanded(a).map(Value::string)
+    .reaching(FunctionReach::Files),
+    function("fileexists", &[STRING], StaticType::Bool, exists).reaching(FunctionReach::Files),
+    function("pathexpand", &[STRING], StaticType::String, |args| {
+        expanded(args).map(Value::string)
     }),
 ];
 
 /// What the host answered about the first argument. A refusal stops the evaluation, and does not
 /// quote the path, which may be secret.
-pub(super) fn answer<T>(a: &Arguments<'_>, result: std::result::Result<T, FileError>) -> Result<T> {
-    a.budget().spend(REQUEST)?;
+pub(super) fn host_result<T>(
+    args: &Arguments<'_>,
+    result: std::result::Result<T, FileError>,
+) -> Result<T> {
+    args.budget().spend(REQUEST)?;
     result.or_else(|error| match error {
         FileError::Missing => Err(invalid(
             0,
-            format!("there is no file {}", quoted(a.text(0)?)),
+            format!("there is no file {}", quoted(args.text(0)?)),
         )),
         FileError::Failed(reason) => Err(invalid(
             0,
-            format!("cannot read {}: {reason}", quoted(a.text(0)?)),
+            format!("cannot read {}: {reason}", quoted(args.text(0)?)),
         )),
-        FileError::Refused(reason) => a
+        FileError::Refused(reason) => args
             .budget()
             .stop("hcl.refused", format!("this path cannot be used: {reason}")),
     })
 }
 
-fn expanded(a: &Arguments<'_>) -> Result<String> {
-    match a.text(0)?.strip_prefix('~') {
-        None => Ok(a.text(0)?.to_owned()),
-        Some(rest) if rest.is_empty() || rest.starts_with('/') => {
-            Ok(clean_path(&(answer(a, a.files().home_directory())? + rest)))
-        }
+fn expanded(args: &Arguments<'_>) -> Result<String> {
+    match args.text(0)?.strip_prefix('~') {
+        None => Ok(args.text(0)?.to_owned()),
+        Some(rest) if rest.is_empty() || rest.starts_with('/') => Ok(clean_path(
+            &(host_result(args, args.files().home_directory())? + rest),
+        )),
         Some(_) => Err(invalid(0, "`~` cannot stand for the home of another user")),
     }
 }
 
 /// The first argument, in the form that the host takes.
-pub(super) fn path(a: &Arguments<'_>) -> Result<String> {
-    expanded(a).map(|path| clean_path(&path))
+pub(super) fn path(args: &Arguments<'_>) -> Result<String> {
+    expanded(args).map(|path| clean_path(&path))
 }
 
 /// Asks the host which files a call with known arguments sees.
 /// `given` has them with their marks.
-pub(super) fn moment(a: &Arguments<'_>, given: &[Value]) -> Result<Moment> {
+pub(super) fn moment(args: &Arguments<'_>, given: &[Value]) -> Result<Moment> {
     // A plan stores the paths and patterns that it has used, which an ephemeral one must not be.
     if given
         .iter()
@@ -78,36 +81,40 @@ pub(super) fn moment(a: &Arguments<'_>, given: &[Value]) -> Result<Moment> {
     {
         return Ok(Moment::Now);
     }
-    Ok(a.files().moment_of(&FileCall {
-        span: a.span,
-        path: a.text(0)?,
-        pattern: a.values.get(1).and_then(Value::as_str).unwrap_or_default(),
-        is_tentative: a.evaluator.is_tentative.get(),
+    Ok(args.files().moment_of(&FileCall {
+        span: args.span,
+        path: args.text(0)?,
+        pattern: args
+            .values
+            .get(1)
+            .and_then(Value::as_str)
+            .unwrap_or_default(),
+        is_tentative: args.evaluator.is_tentative.get(),
     }))
 }
 
 /// Whether the first argument names a file that has yet to be written.
-pub(super) fn is_pending(a: &Arguments<'_>) -> bool {
-    path(a).is_ok_and(|path| a.files().is_pending(&path))
+pub(super) fn is_pending(args: &Arguments<'_>) -> bool {
+    path(args).is_ok_and(|path| args.files().is_pending(&path))
 }
 
-fn absolute(a: &Arguments<'_>) -> Result<Value> {
-    let path = a.text(0)?;
+fn absolute(args: &Arguments<'_>) -> Result<Value> {
+    let path = args.text(0)?;
     let base = if path.starts_with('/') {
         String::new()
     } else {
-        answer(a, a.files().working_directory())?
+        host_result(args, args.files().working_directory())?
     };
     Ok(Value::string(clean_path(&format!("{base}/{path}"))))
 }
 
-pub(super) fn contents(a: &Arguments<'_>, limit: usize) -> Result<Vec<u8>> {
-    let bytes = answer(a, a.files().read(a.moment, &path(a)?, limit))?;
-    a.budget().spend(bytes.len() / 256).map(|()| bytes)
+pub(super) fn contents(args: &Arguments<'_>, limit: usize) -> Result<Vec<u8>> {
+    let bytes = host_result(args, args.files().read(args.moment, &path(args)?, limit))?;
+    args.budget().spend(bytes.len() / 256).map(|()| bytes)
 }
 
-pub(super) fn text(a: &Arguments<'_>) -> Result<String> {
-    String::from_utf8(contents(a, a.budget().text_bytes())?).map_err(|_| {
+pub(super) fn text(args: &Arguments<'_>) -> Result<String> {
+    String::from_utf8(contents(args, args.budget().text_bytes())?).map_err(|_| {
         invalid(
             0,
             "the file is not valid UTF-8; `filebase64` reads any file",
@@ -116,15 +123,15 @@ pub(super) fn text(a: &Arguments<'_>) -> Result<String> {
 }
 
 /// `None` if nothing is there.
-pub(super) fn kind(a: &Arguments<'_>, path: &str) -> Result<Option<FileKind>> {
-    match a.files().kind(a.moment, path) {
-        Err(FileError::Missing) => answer(a, Ok(None)),
-        result => answer(a, result.map(Some)),
+pub(super) fn kind(args: &Arguments<'_>, path: &str) -> Result<Option<FileKind>> {
+    match args.files().kind(args.moment, path) {
+        Err(FileError::Missing) => host_result(args, Ok(None)),
+        result => host_result(args, result.map(Some)),
     }
 }
 
-fn exists(a: &Arguments<'_>) -> Result<Value> {
-    match kind(a, &path(a)?)? {
+fn exists(args: &Arguments<'_>) -> Result<Value> {
+    match kind(args, &path(args)?)? {
         Some(FileKind::Directory | FileKind::Other) => {
             Err(invalid(0, "it exists, but is not a regular file"))
         }

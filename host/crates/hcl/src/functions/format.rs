@@ -5,7 +5,7 @@ use unicode_segmentation::UnicodeSegmentation;
 
 use super::arguments::{Arguments, invalid};
 use super::json;
-use super::signature::{ANY, Extent, Function, Kind, Parameter, STRING, function};
+use super::signature::{ANY, Extent, Function, Parameter, STRING, StaticType, function};
 use crate::failure::{Failure, Result, fail};
 use crate::limits::{Budget, UNIT_BYTES};
 use crate::number::{Notation, Number};
@@ -15,23 +15,23 @@ use crate::value::{Data, Value};
 const OPERAND: Parameter = ANY.nullable().known(Extent::Nothing);
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    function("format", &[STRING], Kind::String, format).rest(OPERAND),
+    function("format", &[STRING], StaticType::String, format).rest(OPERAND),
     function(
         "formatlist",
         &[STRING],
-        Kind::List(&Kind::String),
+        StaticType::List(&StaticType::String),
         format_list,
     )
     .rest(OPERAND),
 ];
 
-fn format(a: &Arguments<'_>) -> Result<Value> {
-    let layout = a.text(0)?;
-    let operands = a.rest(1);
+fn format(args: &Arguments<'_>) -> Result<Value> {
+    let layout = args.text(0)?;
+    let operands = args.rest(1);
     if operands.iter().any(Value::is_untyped) {
         Ok(Value::untyped())
     } else if operands.iter().all(Value::is_wholly_known) {
-        render(layout, &operands.iter().collect::<Vec<_>>(), a.budget())
+        render(layout, &operands.iter().collect::<Vec<_>>(), args.budget())
     } else {
         Ok(Value::starting_with(
             layout.split('%').next().unwrap_or_default(),
@@ -40,9 +40,9 @@ fn format(a: &Arguments<'_>) -> Result<Value> {
 }
 
 /// Goes through the sequences in step, and repeats the other operands.
-fn format_list(a: &Arguments<'_>) -> Result<Value> {
-    let layout = a.text(0)?;
-    let operands = a.rest(1);
+fn format_list(args: &Arguments<'_>) -> Result<Value> {
+    let layout = args.text(0)?;
+    let operands = args.rest(1);
     if operands.iter().any(Value::is_untyped) {
         return Ok(Value::untyped());
     }
@@ -76,14 +76,14 @@ fn format_list(a: &Arguments<'_>) -> Result<Value> {
             })
             .collect();
         let is_known = cells.iter().all(|cell| cell.is_wholly_known());
-        a.budget().spend(a.value(0)?.size() + cells.len())?;
+        args.budget().spend(args.value(0)?.size() + cells.len())?;
         let text = if is_known {
-            render(layout, &cells, a.budget())?
+            render(layout, &cells, args.budget())?
         } else {
             Value::unknown_not_null(Type::String)
         };
         size += text.size();
-        a.budget().fit(size)?;
+        args.budget().fit(size)?;
         texts.push(text);
     }
     Ok(Value::list(Type::String, texts))

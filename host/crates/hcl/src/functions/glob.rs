@@ -6,7 +6,7 @@ use std::sync::Arc;
 use pravo_cue_library::packages::{Pattern, clean_path};
 
 use super::arguments::Arguments;
-use super::signature::{Function, Kind, Reach, STRING, function};
+use super::signature::{Function, FunctionReach, STRING, StaticType, function};
 use super::{files, patterns};
 use crate::failure::{Failure, Result};
 use crate::host::{FileKind, GIT};
@@ -20,10 +20,10 @@ const DEEPEST: usize = 64;
 pub(super) const FUNCTIONS: &[Function] = &[function(
     "fileset",
     &[STRING, STRING],
-    Kind::Set(&Kind::String),
+    StaticType::Set(&StaticType::String),
     file_set,
 )
-.reaching(Reach::Files)];
+.reaching(FunctionReach::Files)];
 
 /// What stands between two slashes.
 enum Segment {
@@ -34,12 +34,12 @@ enum Segment {
 }
 
 impl Segment {
-    fn parse(a: &Arguments<'_>, text: &str) -> Result<Self> {
+    fn parse(args: &Arguments<'_>, text: &str) -> Result<Self> {
         match text {
             "**" => Ok(Self::Descendants),
             _ if !text.contains(['*', '?', '[', '{', '\\']) => Ok(Self::Name(text.to_owned())),
             _ => patterns::compile(
-                a,
+                args,
                 &translate(text).ok_or_else(|| {
                     Failure::unsupported("a bracket, brace or escape is not complete")
                 })?,
@@ -81,28 +81,28 @@ fn translate(segment: &str) -> Option<String> {
     (braces == 0 && !in_class).then(|| out + "$")
 }
 
-fn file_set(a: &Arguments<'_>) -> Result<Value> {
-    let base = clean_path(a.text(0)?);
-    let pattern = clean_path(a.text(1)?.trim_start_matches('/'));
+fn file_set(args: &Arguments<'_>) -> Result<Value> {
+    let base = clean_path(args.text(0)?);
+    let pattern = clean_path(args.text(1)?.trim_start_matches('/'));
     let segments: Vec<Segment> = pattern
         .split('/')
-        .map(|segment| Segment::parse(a, segment))
+        .map(|segment| Segment::parse(args, segment))
         .collect::<Result<_>>()?;
     let whole = |path: &str| clean_path(&format!("{base}/{path}"));
     let mut found = BTreeSet::new();
     let mut seen = BTreeSet::new();
     // A path below the base, what is there, and how many segments it has matched.
-    let mut pending = vec![(".".to_owned(), files::kind(a, &base)?, 0)];
+    let mut pending = vec![(".".to_owned(), files::kind(args, &base)?, 0)];
     while let Some((path, kind, matched)) = pending.pop() {
         if path.matches('/').count() > DEEPEST {
-            return a.budget().exceed(format!(
+            return args.budget().exceed(format!(
                 "directories are nested deeper than {DEEPEST} levels"
             ));
         }
         let below = |name: &str| clean_path(&format!("{path}/{name}"));
         let children = || {
-            let children = files::answer(a, a.files().list(a.moment, &whole(&path)))?;
-            a.budget()
+            let children = files::host_result(args, args.files().list(args.moment, &whole(&path)))?;
+            args.budget()
                 .spend(children.len() * (UNIT_BYTES + path.len() / UNIT_BYTES))
                 .map(|()| children)
         };
@@ -116,7 +116,7 @@ fn file_set(a: &Arguments<'_>) -> Result<Value> {
                     }
                     Segment::Name(name) => pending.push((
                         below(name),
-                        files::kind(a, &whole(&below(name)))?,
+                        files::kind(args, &whole(&below(name)))?,
                         matched + 1,
                     )),
                     Segment::Pattern(pattern) => {
@@ -152,9 +152,10 @@ fn file_set(a: &Arguments<'_>) -> Result<Value> {
         .filter(|path| !belongs_to_git(path))
         .collect();
     let noted: Vec<Value> = without_git.iter().copied().map(Value::string).collect();
-    a.files().note_matches(a.moment, &base, &pattern, &noted);
+    args.files()
+        .note_matches(args.moment, &base, &pattern, &noted);
     // Earlier releases left them out.
-    let paths = a.corrected(without_git.join("\0"), all.join("\0"));
+    let paths = args.corrected(without_git.join("\0"), all.join("\0"));
     Ok(Value::set(
         Type::String,
         paths.split_terminator('\0').map(Value::string).collect(),

@@ -5,11 +5,11 @@ use std::fmt::Write;
 use pravo_diag::codes;
 
 use super::arguments::{Arguments, invalid};
-use super::signature::{ANY, Extent, Function, Kind, STRING, function};
+use super::signature::{ANY, Extent, Function, STRING, StaticType, function};
 use crate::failure::{Result, fail};
 use crate::limits::Budget;
-use crate::syntax::Origin;
-use crate::syntax::json::{self, Node, NodeKind};
+use crate::syntax::TextOrigin;
+use crate::syntax::json::{self, JsonNode, JsonNodeKind};
 use crate::types::{Type, convert};
 use crate::value::{Data, Entries, Value, normalized};
 
@@ -17,22 +17,22 @@ pub(super) const FUNCTIONS: &[Function] = &[
     function(
         "jsondecode",
         &[STRING.known(Extent::Nothing)],
-        Kind::Any,
+        StaticType::Any,
         decode,
     )
     .nullable(),
     function(
         "jsonencode",
         &[ANY.nullable().known(Extent::Nothing)],
-        Kind::String,
+        StaticType::String,
         encode_or_predict,
     ),
 ];
 
-fn encode_or_predict(a: &Arguments<'_>) -> Result<Value> {
-    let value = a.value(0)?;
+fn encode_or_predict(args: &Arguments<'_>) -> Result<Value> {
+    let value = args.value(0)?;
     if value.is_wholly_known() {
-        return encode(value, a.budget()).map(Value::string);
+        return encode(value, args.budget()).map(Value::string);
     }
     Ok(Value::starting_with(match value.ty() {
         _ if !value.bounds().not_null => "",
@@ -98,16 +98,16 @@ fn write_string(out: &mut String, text: &str) {
     out.push('"');
 }
 
-fn decode(a: &Arguments<'_>) -> Result<Value> {
-    let Some(text) = a.value(0)?.as_str() else {
-        return predict(&a.value(0)?.bounds().prefix);
+fn decode(args: &Arguments<'_>) -> Result<Value> {
+    let Some(text) = args.value(0)?.as_str() else {
+        return predict(&args.value(0)?.bounds().prefix);
     };
     // The tree is built before its size is known, and an element can take as little as two bytes.
-    a.budget().spend(text.len() / 2)?;
+    args.budget().spend(text.len() / 2)?;
     // Terraform overlooks a surplus closing bracket.
-    match json::parse_until(text, Origin::File(a.span.file), &[']', '}']) {
-        Ok(node) => decoded(&node, 0, a),
-        Err(error) if error.code == codes::HCL_LIMIT => a.budget().exceed(error.summary),
+    match json::parse_until(text, TextOrigin::File(args.span.file), &[']', '}']) {
+        Ok(node) => decoded(&node, 0, args),
+        Err(error) if error.code == codes::HCL_LIMIT => args.budget().exceed(error.summary),
         Err(error) => Err(invalid(
             0,
             format!(
@@ -130,28 +130,28 @@ fn predict(prefix: &str) -> Result<Value> {
     }))
 }
 
-fn decoded(node: &Node, depth: usize, a: &Arguments<'_>) -> Result<Value> {
-    a.budget().fit_depth(depth)?;
+fn decoded(node: &JsonNode, depth: usize, args: &Arguments<'_>) -> Result<Value> {
+    args.budget().fit_depth(depth)?;
     Ok(match &node.kind {
-        NodeKind::Scalar(value) => value.clone(),
-        NodeKind::String(text) => Value::string(text),
-        NodeKind::Array(elements) => Value::tuple(
+        JsonNodeKind::Scalar(value) => value.clone(),
+        JsonNodeKind::String(text) => Value::string(text),
+        JsonNodeKind::Array(elements) => Value::tuple(
             elements
                 .iter()
-                .map(|element| decoded(element, depth + 1, a))
+                .map(|element| decoded(element, depth + 1, args))
                 .collect::<Result<_>>()?,
         ),
-        NodeKind::Object(properties) => {
+        JsonNodeKind::Object(properties) => {
             let mut entries = Entries::new();
             for property in properties.iter() {
                 let key = normalized(&property.key);
-                let value = decoded(&property.value, depth + 1, a)?;
+                let value = decoded(&property.value, depth + 1, args)?;
                 if *key != *property.key
                     || entries
                         .get(&key)
-                        .is_some_and(|first| convert(first, value.ty(), a.budget()).is_err())
+                        .is_some_and(|first| convert(first, value.ty(), args.budget()).is_err())
                 {
-                    a.evaluator.leniency.set(Some(
+                    args.evaluator.leniency.set(Some(
                         "a key in the JSON is repeated, or is not in Unicode's composed form",
                     ));
                 }

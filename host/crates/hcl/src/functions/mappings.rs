@@ -4,21 +4,27 @@ use std::collections::BTreeMap;
 
 use super::arguments::{Arguments, invalid};
 use super::signature::{
-    CONTAINER, Extent, Function, Kind, Parameter, RAW, STRING, STRINGS, function, generic,
+    CONTAINER, Extent, Function, Parameter, RAW, STRING, STRINGS, StaticType, function, generic,
 };
 use crate::failure::{Result, fail, quoted};
 use crate::host::Revision;
 use crate::types::Type;
 use crate::value::{Name, Value};
 
-const INDEX: Kind = Kind::Map(&Kind::List(&Kind::String));
+const INDEX: StaticType = StaticType::Map(&StaticType::List(&StaticType::String));
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    function("keys", &[CONTAINER.known(Extent::Nothing)], Kind::Any, keys).pays_itself(),
+    function(
+        "keys",
+        &[CONTAINER.known(Extent::Nothing)],
+        StaticType::Any,
+        keys,
+    )
+    .charges_own_work(),
     generic("lookup", &[CONTAINER, STRING], lookup_type, lookup)
         .rest(RAW)
         .nullable()
-        .pays_itself(),
+        .charges_own_work(),
     generic("merge", &[], merged_type, merge).rest(CONTAINER.nullable()),
     function(
         "transpose",
@@ -26,10 +32,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         INDEX,
         transpose,
     ),
-    generic("values", &[CONTAINER], values_type, |a| {
+    generic("values", &[CONTAINER], values_type, |args| {
         Ok(Value::sequence(
-            &values_type(a)?,
-            a.entries(0)?.values().cloned().collect(),
+            &values_type(args)?,
+            args.entries(0)?.values().cloned().collect(),
         ))
     }),
     generic(
@@ -42,33 +48,33 @@ pub(super) const FUNCTIONS: &[Function] = &[
 
 const MAPPING: &str = "a map or an object";
 
-fn keys(a: &Arguments<'_>) -> Result<Value> {
-    let keys = match (a.ty(0)?, a.value(0)?.as_mapping()) {
+fn keys(args: &Arguments<'_>) -> Result<Value> {
+    let keys = match (args.ty(0)?, args.value(0)?.as_mapping()) {
         (Type::Object(types), _) => Value::tuple(types.keys().map(Value::string).collect()),
         (_, Some(entries)) => Value::strings(entries.keys()),
         (Type::Map(_), None) => Value::unknown(Type::list(Type::String)),
         (Type::Dynamic, None) => Value::untyped(),
-        _ => return Err(a.expected(0, MAPPING)),
+        _ => return Err(args.expected(0, MAPPING)),
     };
-    a.budget().spend(keys.size()).map(|()| keys)
+    args.budget().spend(keys.size()).map(|()| keys)
 }
 
-fn values_type(a: &Arguments<'_>) -> Result<Type> {
-    match a.ty(0)? {
+fn values_type(args: &Arguments<'_>) -> Result<Type> {
+    match args.ty(0)? {
         Type::Map(element) => Ok(Type::List(element.clone())),
         Type::Object(types) => Ok(Type::Tuple(types.values().cloned().collect())),
-        _ => Err(a.expected(0, MAPPING)),
+        _ => Err(args.expected(0, MAPPING)),
     }
 }
 
 /// In a map, the default must have the type of the elements even if it is not needed.
-fn default(a: &Arguments<'_>) -> Result<Option<Value>> {
-    match (a.rest(2), a.ty(0)?) {
+fn lookup_default(args: &Arguments<'_>) -> Result<Option<Value>> {
+    match (args.rest(2), args.ty(0)?) {
         ([], _) => Ok(None),
-        ([default], Type::Map(element)) => a
+        ([default], Type::Map(element)) => args
             .budget()
             .scan(default)
-            .and_then(|()| a.converted(2, element))
+            .and_then(|()| args.converted(2, element))
             .map(Some),
         ([default], _) => Ok(Some(default.clone())),
         _ => fail("it takes at most 3 arguments"),
@@ -84,44 +90,47 @@ fn found_or<T>(found: Option<T>, key: &str) -> Result<T> {
     })
 }
 
-fn lookup_type(a: &Arguments<'_>) -> Result<Type> {
-    let default = default(a)?;
-    match (a.ty(0)?, a.value(1)?.as_str()) {
+fn lookup_type(args: &Arguments<'_>) -> Result<Type> {
+    let default = lookup_default(args)?;
+    match (args.ty(0)?, args.value(1)?.as_str()) {
         (Type::Map(element), _) => Ok(Type::clone(element)),
         (Type::Object(types), Some(key)) => found_or(
             types.get(key).or(default.as_ref().map(Value::ty)).cloned(),
             key,
         ),
         (Type::Object(_), None) => Ok(Type::Dynamic),
-        _ => Err(a.expected(0, MAPPING)),
+        _ => Err(args.expected(0, MAPPING)),
     }
 }
 
-fn lookup(a: &Arguments<'_>) -> Result<Value> {
-    let key = a.text(1)?;
-    found_or(a.entries(0)?.get(key).cloned().or(default(a)?), key)
+fn lookup(args: &Arguments<'_>) -> Result<Value> {
+    let key = args.text(1)?;
+    found_or(
+        args.entries(0)?.get(key).cloned().or(lookup_default(args)?),
+        key,
+    )
 }
 
 /// The type of all arguments, if they are maps of one type.
-fn common_map<'a>(a: &'a Arguments<'_>) -> Result<Option<&'a Type>> {
-    if let Some(index) = a
+fn common_map<'a>(args: &'a Arguments<'_>) -> Result<Option<&'a Type>> {
+    if let Some(index) = args
         .values
         .iter()
         .position(|value| !value.ty().is_mapping() && *value.ty() != Type::Dynamic)
     {
-        return Err(a.expected(index, MAPPING));
+        return Err(args.expected(index, MAPPING));
     }
-    Ok(a.values.first().map(Value::ty).filter(|first| {
-        matches!(first, Type::Map(_)) && a.values.iter().all(|value| value.ty() == *first)
+    Ok(args.values.first().map(Value::ty).filter(|first| {
+        matches!(first, Type::Map(_)) && args.values.iter().all(|value| value.ty() == *first)
     }))
 }
 
-fn merged_type(a: &Arguments<'_>) -> Result<Type> {
-    if let Some(map) = common_map(a)? {
+fn merged_type(args: &Arguments<'_>) -> Result<Type> {
+    if let Some(map) = common_map(args)? {
         return Ok(map.clone());
     }
     let mut attributes = BTreeMap::new();
-    for value in a.values.iter().filter(|value| !value.is_null()) {
+    for value in args.values.iter().filter(|value| !value.is_null()) {
         match (value.as_mapping(), value.ty()) {
             (Some(entries), _) => attributes.extend(
                 entries
@@ -135,33 +144,34 @@ fn merged_type(a: &Arguments<'_>) -> Result<Type> {
     Ok(Type::object(attributes))
 }
 
-fn merge(a: &Arguments<'_>) -> Result<Value> {
-    if let Some(ty @ Type::Object(attributes)) = a.values.first().map(Value::ty)
+fn merge(args: &Arguments<'_>) -> Result<Value> {
+    if let Some(ty @ Type::Object(attributes)) = args.values.first().map(Value::ty)
         && !attributes.is_empty()
-        && a.values
+        && args
+            .values
             .iter()
             .all(|value| value.is_null() && value.ty() == ty)
-        && a.evaluator.is_caught.get()
-        && !a.evaluator.has(Revision::NullArguments)
+        && args.evaluator.is_caught.get()
+        && !args.evaluator.has(Revision::NullArguments)
     {
         return fail("it cannot merge only null objects; add `{}` to the arguments");
     }
-    let entries = a
+    let entries = args
         .values
         .iter()
         .filter_map(Value::as_mapping)
         .flatten()
         .map(|(key, value)| (key.clone(), value.clone()))
         .collect();
-    Ok(match common_map(a)?.and_then(Type::element) {
+    Ok(match common_map(args)?.and_then(Type::element) {
         Some(element) => Value::map(element.clone(), entries),
         None => Value::object(entries),
     })
 }
 
-fn transpose(a: &Arguments<'_>) -> Result<Value> {
+fn transpose(args: &Arguments<'_>) -> Result<Value> {
     let mut index: BTreeMap<Name, Vec<Value>> = BTreeMap::new();
-    for (key, list) in a.value(0)?.items() {
+    for (key, list) in args.value(0)?.items() {
         for element in list
             .as_sequence()
             .ok_or_else(|| invalid(0, "a list is null"))?
@@ -181,8 +191,11 @@ fn transpose(a: &Arguments<'_>) -> Result<Value> {
     ))
 }
 
-fn keyed<T: Clone, C: FromIterator<(Name, T)>>(a: &Arguments<'_>, values: &[T]) -> Result<C> {
-    let keys = a.texts(0)?;
+fn zip_with_keys<T: Clone, C: FromIterator<(Name, T)>>(
+    args: &Arguments<'_>,
+    values: &[T],
+) -> Result<C> {
+    let keys = args.texts(0)?;
     if keys.len() != values.len() {
         return fail(format!(
             "there are {} keys, but {} values",
@@ -197,18 +210,18 @@ fn keyed<T: Clone, C: FromIterator<(Name, T)>>(a: &Arguments<'_>, values: &[T]) 
         .collect())
 }
 
-fn zipped_type(a: &Arguments<'_>) -> Result<Type> {
-    match a.ordered_type(1)? {
-        Type::Tuple(types) if a.value(0)?.is_wholly_known() => {
-            keyed::<_, Vec<_>>(a, types).map(Type::object)
+fn zipped_type(args: &Arguments<'_>) -> Result<Type> {
+    match args.ordered_type(1)? {
+        Type::Tuple(types) if args.value(0)?.is_wholly_known() => {
+            zip_with_keys::<_, Vec<_>>(args, types).map(Type::object)
         }
         ty => Ok(ty.element().cloned().map_or(Type::Dynamic, Type::map)),
     }
 }
 
-fn zip(a: &Arguments<'_>) -> Result<Value> {
-    let entries = keyed(a, a.ordered(1)?)?;
-    Ok(match a.ty(1)?.element() {
+fn zip(args: &Arguments<'_>) -> Result<Value> {
+    let entries = zip_with_keys(args, args.ordered(1)?)?;
+    Ok(match args.ty(1)?.element() {
         Some(element) => Value::map(element.clone(), entries),
         None => Value::object(entries),
     })

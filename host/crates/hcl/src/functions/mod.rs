@@ -31,7 +31,7 @@ use std::sync::LazyLock;
 
 use crate::syntax::Expression;
 pub use patterns::PatternCache;
-pub(crate) use signature::{Function, Reach};
+pub(crate) use signature::{Function, FunctionReach};
 
 const TABLES: &[&[Function]] = &[
     conversions::FUNCTIONS,

@@ -5,7 +5,7 @@ use num_traits::Signed;
 use pravo_cue_library::builtin::Failure as Reason;
 
 use super::arguments::{Arguments, invalid};
-use super::signature::{Function, Kind, NUMBER, STRING, function};
+use super::signature::{Function, NUMBER, STRING, StaticType, function};
 use crate::failure::{Failure, Result};
 use crate::host::Revision;
 use crate::network::{MOST_NEW_BITS, Network};
@@ -13,33 +13,44 @@ use crate::types::Type;
 use crate::value::Value;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    function("cidrcontains", &[STRING, STRING], Kind::Bool, contains),
-    function("cidrhost", &[STRING, NUMBER], Kind::String, host),
-    function("cidrnetmask", &[STRING], Kind::String, netmask),
+    function(
+        "cidrcontains",
+        &[STRING, STRING],
+        StaticType::Bool,
+        contains,
+    ),
+    function("cidrhost", &[STRING, NUMBER], StaticType::String, host),
+    function("cidrnetmask", &[STRING], StaticType::String, netmask),
     function(
         "cidrsubnet",
         &[STRING, NUMBER, NUMBER],
-        Kind::String,
+        StaticType::String,
         subnet,
     ),
-    function("cidrsubnets", &[STRING], Kind::List(&Kind::String), subnets).rest(NUMBER),
+    function(
+        "cidrsubnets",
+        &[STRING],
+        StaticType::List(&StaticType::String),
+        subnets,
+    )
+    .rest(NUMBER),
 ];
 
-fn explain(reason: Reason) -> Failure {
+fn to_failure(reason: Reason) -> Failure {
     let (Reason::Eval(message) | Reason::Incomplete(message) | Reason::Limit(message)) = reason;
     Failure::new(message)
 }
 
-fn any_network(a: &Arguments<'_>) -> Result<Network> {
-    a.text(0)?
+fn any_network(args: &Arguments<'_>) -> Result<Network> {
+    args.text(0)?
         .parse()
-        .map_err(|reason| explain(reason).in_argument(0))
+        .map_err(|reason| to_failure(reason).in_argument(0))
 }
 
 /// In an IPv4 network that is written as IPv6, Terraform gets only the first address right.
-fn network(a: &Arguments<'_>) -> Result<Network> {
-    let network = any_network(a)?;
-    if network.first_address().is_ipv4() && a.text(0)?.contains(':') {
+fn network(args: &Arguments<'_>) -> Result<Network> {
+    let network = any_network(args)?;
+    if network.first_address().is_ipv4() && args.text(0)?.contains(':') {
         return Err(Failure::unsupported(
             "an IPv4 network in IPv6 notation is not supported; write it as IPv4",
         ));
@@ -47,8 +58,8 @@ fn network(a: &Arguments<'_>) -> Result<Network> {
     Ok(network)
 }
 
-fn whole(a: &Arguments<'_>, index: usize) -> Result<BigInt> {
-    a.number(index)?
+fn integer_argument(args: &Arguments<'_>, index: usize) -> Result<BigInt> {
+    args.number(index)?
         .to_integer()
         .ok_or_else(|| invalid(index, "it must be a whole number"))
 }
@@ -58,12 +69,12 @@ fn text(value: impl std::fmt::Display) -> Value {
 }
 
 /// OpenTofu's function, whose second argument is an address or a network.
-fn contains(a: &Arguments<'_>) -> Result<Value> {
-    let outer = any_network(a)?;
-    let text = a.text(1)?;
+fn contains(args: &Arguments<'_>) -> Result<Value> {
+    let outer = any_network(args)?;
+    let text = args.text(1)?;
     let inner = if text.contains('/') {
         text.parse()
-            .map_err(|reason| explain(reason).in_argument(1))?
+            .map_err(|reason| to_failure(reason).in_argument(1))?
     } else {
         Network::of_address(text)
             .ok_or_else(|| invalid(1, "it is neither an IP address nor in CIDR notation"))?
@@ -74,24 +85,24 @@ fn contains(a: &Arguments<'_>) -> Result<Value> {
     Ok(outer.contains(inner).into())
 }
 
-fn host(a: &Arguments<'_>) -> Result<Value> {
-    let number = whole(a, 1)?;
+fn host(args: &Arguments<'_>) -> Result<Value> {
+    let number = integer_argument(args, 1)?;
     let network = if number == BigInt::ZERO {
-        any_network(a)?
+        any_network(args)?
     } else {
-        network(a)?
+        network(args)?
     };
-    network.host(&number).map(text).map_err(explain)
+    network.host(&number).map(text).map_err(to_failure)
 }
 
-fn netmask(a: &Arguments<'_>) -> Result<Value> {
-    network(a)?.netmask().map(text).map_err(explain)
+fn netmask(args: &Arguments<'_>) -> Result<Value> {
+    network(args)?.netmask().map(text).map_err(to_failure)
 }
 
-fn subnet(a: &Arguments<'_>) -> Result<Value> {
-    let network = network(a)?;
-    let new_bits = whole(a, 1)?;
-    let number = whole(a, 2)?;
+fn subnet(args: &Arguments<'_>) -> Result<Value> {
+    let network = network(args)?;
+    let new_bits = integer_argument(args, 1)?;
+    let number = integer_argument(args, 2)?;
     let length = &new_bits + network.written_length();
     // Terraform also shortens a prefix, without clearing the host bits.
     let is_shortened = new_bits.is_negative() && !length.is_negative();
@@ -107,13 +118,13 @@ fn subnet(a: &Arguments<'_>) -> Result<Value> {
     network
         .subnet(&new_bits, &number)
         .map(text)
-        .map_err(explain)
+        .map_err(to_failure)
 }
 
-fn subnets(a: &Arguments<'_>) -> Result<Value> {
-    let network = network(a)?;
-    let sizes: Vec<BigInt> = (1..a.values.len())
-        .map(|index| whole(a, index))
+fn subnets(args: &Arguments<'_>) -> Result<Value> {
+    let network = network(args)?;
+    let sizes: Vec<BigInt> = (1..args.values.len())
+        .map(|index| integer_argument(args, index))
         .collect::<Result<_>>()?;
     if network.first_address().is_unspecified() && !sizes.is_empty() {
         return Err(invalid(
@@ -122,9 +133,9 @@ fn subnets(a: &Arguments<'_>) -> Result<Value> {
         ));
     }
     let is_wide = sizes.iter().any(|size| *size > MOST_NEW_BITS.into())
-        && a.evaluator.has(Revision::WideSubnets);
+        && args.evaluator.has(Revision::WideSubnets);
     let most = if is_wide { u128::BITS } else { MOST_NEW_BITS };
-    let subnets = network.subnets_up_to(most, &sizes).map_err(explain)?;
+    let subnets = network.subnets_up_to(most, &sizes).map_err(to_failure)?;
     Ok(Value::list(
         Type::String,
         subnets.into_iter().map(text).collect(),

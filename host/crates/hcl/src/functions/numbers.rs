@@ -3,7 +3,7 @@
 use num_bigint::{BigInt, Sign};
 
 use super::arguments::{Arguments, invalid};
-use super::signature::{ANY, Extent, Function, Kind, NUMBER, function};
+use super::signature::{ANY, Extent, Function, NUMBER, StaticType, function};
 use crate::failure::{Failure, Result, fail, quoted};
 use crate::number::{LONGEST_TEXT, Number, out_of_range};
 use crate::types::Type;
@@ -12,44 +12,55 @@ use crate::value::Value;
 const LONGEST_RANGE: usize = 1024;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    function("abs", &[NUMBER], Kind::Number, |a| {
-        Ok(a.number(0)?.abs().into())
+    function("abs", &[NUMBER], StaticType::Number, |args| {
+        Ok(args.number(0)?.abs().into())
     }),
-    function("ceil", &[NUMBER], Kind::Number, |a| {
-        Ok(a.number(0)?.ceil().into())
+    function("ceil", &[NUMBER], StaticType::Number, |args| {
+        Ok(args.number(0)?.ceil().into())
     }),
-    function("floor", &[NUMBER], Kind::Number, |a| {
-        Ok(a.number(0)?.floor().into())
+    function("floor", &[NUMBER], StaticType::Number, |args| {
+        Ok(args.number(0)?.floor().into())
     }),
-    function("log", &[NUMBER, NUMBER], Kind::Number, |a| {
-        in_floats(a, |number, base| libm::log(number) / libm::log(base))
+    function("log", &[NUMBER, NUMBER], StaticType::Number, |args| {
+        in_floats(args, |number, base| libm::log(number) / libm::log(base))
     }),
-    function("max", &[NUMBER], Kind::Number, |a| {
-        extreme(numbers(a).max_by(|left, right| left.compare(right)))
+    function("max", &[NUMBER], StaticType::Number, |args| {
+        extreme(numbers(args).max_by(|left, right| left.compare(right)))
     })
     .rest(NUMBER),
-    function("min", &[NUMBER], Kind::Number, |a| {
-        extreme(numbers(a).min_by(|left, right| left.compare(right)))
+    function("min", &[NUMBER], StaticType::Number, |args| {
+        extreme(numbers(args).min_by(|left, right| left.compare(right)))
     })
     .rest(NUMBER),
-    function("parseint", &[ANY, NUMBER], Kind::Number, parse_integer),
-    function("pow", &[NUMBER, NUMBER], Kind::Number, |a| {
-        in_floats(a, |base, exponent| {
-            a.corrected(
+    function(
+        "parseint",
+        &[ANY, NUMBER],
+        StaticType::Number,
+        parse_integer,
+    ),
+    function("pow", &[NUMBER, NUMBER], StaticType::Number, |args| {
+        in_floats(args, |base, exponent| {
+            args.corrected(
                 power(base, exponent, libm::exp),
                 power(base, exponent, exponential),
             )
         })
     }),
-    function("range", &[NUMBER], Kind::List(&Kind::Number), range).rest(NUMBER),
-    function("signum", &[NUMBER], Kind::Number, |a| {
-        Ok(Number::from(a.integer(0)?.signum()).into())
+    function(
+        "range",
+        &[NUMBER],
+        StaticType::List(&StaticType::Number),
+        range,
+    )
+    .rest(NUMBER),
+    function("signum", &[NUMBER], StaticType::Number, |args| {
+        Ok(Number::from(args.integer(0)?.signum()).into())
     }),
-    function("sum", &[ANY.known(Extent::All)], Kind::Number, sum),
+    function("sum", &[ANY.known(Extent::All)], StaticType::Number, sum),
 ];
 
-fn numbers<'a>(a: &'a Arguments<'_>) -> impl Iterator<Item = &'a Number> {
-    a.values.iter().filter_map(Value::as_number)
+fn numbers<'a>(args: &'a Arguments<'_>) -> impl Iterator<Item = &'a Number> {
+    args.values.iter().filter_map(Value::as_number)
 }
 
 fn extreme(found: Option<&Number>) -> Result<Value> {
@@ -59,8 +70,8 @@ fn extreme(found: Option<&Number>) -> Result<Value> {
         .ok_or_else(|| Failure::new("there is no number"))
 }
 
-fn in_floats(a: &Arguments<'_>, compute: impl Fn(f64, f64) -> f64) -> Result<Value> {
-    let result = compute(a.number(0)?.to_f64(), a.number(1)?.to_f64());
+fn in_floats(args: &Arguments<'_>, compute: impl Fn(f64, f64) -> f64) -> Result<Value> {
+    let result = compute(args.number(0)?.to_f64(), args.number(1)?.to_f64());
     Number::from_f64(result)
         .map(Value::from)
         .ok_or_else(|| Failure::new("the result is not a real number"))
@@ -114,9 +125,9 @@ fn exponential(x: f64) -> f64 {
     libm::ldexp(less_one.mul_add(less_one + 2.0, 1.0), twos as i32)
 }
 
-fn parse_integer(a: &Arguments<'_>) -> Result<Value> {
-    let text = a.text(0)?;
-    let base = u32::try_from(a.integer(1)?)
+fn parse_integer(args: &Arguments<'_>) -> Result<Value> {
+    let text = args.text(0)?;
+    let base = u32::try_from(args.integer(1)?)
         .ok()
         .filter(|base| (2..=62).contains(base))
         .ok_or_else(|| invalid(1, "the base must be from 2 to 62"))?;
@@ -158,9 +169,9 @@ fn parse_integer(a: &Arguments<'_>) -> Result<Value> {
     Ok(Number::from_integer(integer)?.into())
 }
 
-fn range(a: &Arguments<'_>) -> Result<Value> {
+fn range(args: &Arguments<'_>) -> Result<Value> {
     let zero = Number::from(0_i64);
-    let (start, end, step) = match numbers(a).collect::<Vec<_>>().as_slice() {
+    let (start, end, step) = match numbers(args).collect::<Vec<_>>().as_slice() {
         [end] => (&zero, *end, None),
         [start, end] => (*start, *end, None),
         [start, end, step] => (*start, *end, Some(Number::clone(step))),
@@ -189,15 +200,15 @@ fn range(a: &Arguments<'_>) -> Result<Value> {
         if elements.len() == LONGEST_RANGE {
             return fail(format!("a range has at most {LONGEST_RANGE} elements"));
         }
-        a.budget().spend(1)?;
+        args.budget().spend(1)?;
         elements.push(next.clone().into());
         next = next.add(&step)?;
     }
     Ok(Value::list(Type::Number, elements))
 }
 
-fn sum(a: &Arguments<'_>) -> Result<Value> {
-    let list = a.converted(0, &Type::list(Type::Number))?;
+fn sum(args: &Arguments<'_>) -> Result<Value> {
+    let list = args.converted(0, &Type::list(Type::Number))?;
     let mut numbers = list.items().map(|(_, element)| {
         element
             .as_number()

@@ -11,7 +11,7 @@ use regex::Captures;
 pub use self::cache::PatternCache;
 use self::overshoot::Overshoot;
 use super::arguments::{Arguments, invalid};
-use super::signature::{Function, Kind, STRING, function, generic};
+use super::signature::{Function, STRING, StaticType, function, generic};
 use crate::failure::{Failure, Result};
 use crate::limits::UNIT_BYTES;
 use crate::types::Type;
@@ -25,28 +25,34 @@ pub(super) const FUNCTIONS: &[Function] = &[
     generic(
         "regexall",
         &[STRING, STRING],
-        |a| match_type(a).map(Type::list),
+        |args| match_type(args).map(Type::list),
         all_matches,
     ),
-    function("replace", &[STRING, STRING, STRING], Kind::String, replace),
+    function(
+        "replace",
+        &[STRING, STRING, STRING],
+        StaticType::String,
+        replace,
+    ),
 ];
 
 /// `index` is the argument that the pattern comes from.
-pub(super) fn compile(a: &Arguments<'_>, source: &str, index: usize) -> Result<Arc<Pattern>> {
-    a.evaluator
+pub(super) fn compile(args: &Arguments<'_>, source: &str, index: usize) -> Result<Arc<Pattern>> {
+    args.evaluator
         .caches
         .patterns
-        .get(source, a.budget())
+        .get(source, args.budget())
         .map_err(|failure| failure.in_argument(index))
 }
 
 /// The matches in a text.
 fn matches<'t>(
-    a: &'t Arguments<'_>,
+    args: &'t Arguments<'_>,
     pattern: &'t Pattern,
     text: &'t str,
 ) -> Result<impl Iterator<Item = Result<Captures<'t>>>> {
-    a.budget().spend(pattern.effort(text.len()) / UNIT_BYTES)?;
+    args.budget()
+        .spend(pattern.effort(text.len()) / UNIT_BYTES)?;
     let mut overshoot = None;
     let mut start = 0;
     Ok(pattern
@@ -55,7 +61,7 @@ fn matches<'t>(
         .enumerate()
         .map(move |(count, found)| {
             if count == FEW_MATCHES {
-                a.budget().spend(pattern.compilation() / UNIT_BYTES)?;
+                args.budget().spend(pattern.compilation() / UNIT_BYTES)?;
                 overshoot = Overshoot::of(pattern);
             }
             let end = found.get_match().end();
@@ -67,20 +73,20 @@ fn matches<'t>(
                 None => (text.len() - end) / 256,
             };
             start = end;
-            a.budget()
+            args.budget()
                 .spend(1 + pattern.names().len() + again)
                 .map(|()| found)
         }))
 }
 
 /// What the groups of a pattern make of a match.
-enum Shape {
+enum MatchShape {
     Whole,
     Positional(usize),
     Named(Vec<Name>),
 }
 
-impl Shape {
+impl MatchShape {
     fn of(pattern: &Pattern) -> Result<Self> {
         let names: Vec<Name> = pattern
             .names()
@@ -106,9 +112,9 @@ impl Shape {
         }
     }
 
-    fn value(&self, a: &Arguments<'_>, found: &Captures<'_>) -> Result<Value> {
+    fn value(&self, args: &Arguments<'_>, found: &Captures<'_>) -> Result<Value> {
         let bytes: usize = found.iter().flatten().map(|group| group.len()).sum();
-        a.budget().fit_text(bytes)?;
+        args.budget().fit_text(bytes)?;
         let groups = (1..).map(|number| {
             found.get(number).map_or_else(
                 || Value::null(Type::String),
@@ -123,57 +129,57 @@ impl Shape {
     }
 }
 
-fn match_type(a: &Arguments<'_>) -> Result<Type> {
-    a.value(0)?.as_str().map_or(Ok(Type::Dynamic), |source| {
-        Ok(Shape::of(&*compile(a, source, 0)?)?.ty())
+fn match_type(args: &Arguments<'_>) -> Result<Type> {
+    args.value(0)?.as_str().map_or(Ok(Type::Dynamic), |source| {
+        Ok(MatchShape::of(&*compile(args, source, 0)?)?.ty())
     })
 }
 
-fn first_match(a: &Arguments<'_>) -> Result<Value> {
-    let pattern = compile(a, a.text(0)?, 0)?;
-    let found = matches(a, &pattern, a.text(1)?)?
+fn first_match(args: &Arguments<'_>) -> Result<Value> {
+    let pattern = compile(args, args.text(0)?, 0)?;
+    let found = matches(args, &pattern, args.text(1)?)?
         .next()
         .ok_or_else(|| Failure::new("the pattern does not match"))??;
-    Shape::of(&pattern)?.value(a, &found)
+    MatchShape::of(&pattern)?.value(args, &found)
 }
 
-fn all_matches(a: &Arguments<'_>) -> Result<Value> {
-    let pattern = compile(a, a.text(0)?, 0)?;
-    let shape = Shape::of(&pattern)?;
+fn all_matches(args: &Arguments<'_>) -> Result<Value> {
+    let pattern = compile(args, args.text(0)?, 0)?;
+    let shape = MatchShape::of(&pattern)?;
     let mut elements = Vec::new();
     let mut size = 0;
-    for found in matches(a, &pattern, a.text(1)?)? {
-        let element = shape.value(a, &found?)?;
+    for found in matches(args, &pattern, args.text(1)?)? {
+        let element = shape.value(args, &found?)?;
         size += element.size();
-        a.budget().fit(size)?;
+        args.budget().fit(size)?;
         elements.push(element);
     }
     Ok(Value::list(shape.ty(), elements))
 }
 
 /// A search between slashes is a pattern.
-fn replace(a: &Arguments<'_>) -> Result<Value> {
-    let text = a.text(0)?;
-    let search = a.text(1)?;
-    let by = a.text(2)?;
+fn replace(args: &Arguments<'_>) -> Result<Value> {
+    let text = args.text(0)?;
+    let search = args.text(1)?;
+    let by = args.text(2)?;
     let Some(source) = search
         .strip_prefix('/')
         .and_then(|search| search.strip_suffix('/'))
     else {
-        a.budget()
+        args.budget()
             .fit_text(text.matches(search).count().saturating_mul(by.len()))?;
         return Ok(Value::string(text.replace(search, by)));
     };
-    let pattern = compile(a, source, 1)?;
+    let pattern = compile(args, source, 1)?;
     let references = by.matches('$').count();
     let mut result = String::new();
     let mut copied = 0;
-    for found in matches(a, &pattern, text)? {
+    for found in matches(args, &pattern, text)? {
         let found = found?;
         let whole = found.get_match();
-        a.budget()
+        args.budget()
             .spend(references * (1 + pattern.names().len() / UNIT_BYTES) + by.len() / UNIT_BYTES)?;
-        a.budget()
+        args.budget()
             .fit_text(result.len() + references.saturating_mul(whole.len()))?;
         result.push_str(text.get(copied..whole.start()).unwrap_or_default());
         pattern.expand(&found, by, &mut result);

@@ -6,7 +6,7 @@ use unicode_segmentation::UnicodeSegmentation;
 
 use super::arguments::{Arguments, first_type, invalid};
 use super::signature::{
-    ANY, CONTAINER, Extent, Function, Kind, LIST, NUMBER, Parameter, function, generic,
+    ANY, CONTAINER, Extent, Function, LIST, NUMBER, Parameter, StaticType, function, generic,
 };
 use crate::failure::{Result, fail};
 use crate::host::Revision;
@@ -14,35 +14,44 @@ use crate::number::Number;
 use crate::types::Type;
 use crate::value::{Refinement, Value};
 
-const BOOLS: Parameter = Parameter::of(Kind::List(&Kind::Bool));
+const BOOLS: Parameter = Parameter::of(StaticType::List(&StaticType::Bool));
 const CANDIDATE: Parameter = ANY.nullable().known(Extent::Nothing);
 const KNOWN_LIST: Parameter = LIST.known(Extent::All);
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    function("alltrue", &[BOOLS], Kind::Bool, all_true),
-    function("anytrue", &[BOOLS], Kind::Bool, |a| {
-        Ok(any(a.elements(0)?.iter().map(truth)))
+    function("alltrue", &[BOOLS], StaticType::Bool, all_true),
+    function("anytrue", &[BOOLS], StaticType::Bool, |args| {
+        Ok(any(args.elements(0)?.iter().map(truth)))
     }),
-    function("coalesce", &[CANDIDATE], Kind::Any, coalesce).rest(CANDIDATE),
-    function("coalescelist", &[CANDIDATE], Kind::Any, coalesce_list).rest(CANDIDATE),
-    function("contains", &[ANY, ANY.nullable()], Kind::Bool, contains).pays_itself(),
-    generic("element", &[CONTAINER, NUMBER], element_type, |a| {
-        wrapped(a, a.ordered(0)?).cloned()
+    function("coalesce", &[CANDIDATE], StaticType::Any, coalesce).rest(CANDIDATE),
+    function("coalescelist", &[CANDIDATE], StaticType::Any, coalesce_list).rest(CANDIDATE),
+    function(
+        "contains",
+        &[ANY, ANY.nullable()],
+        StaticType::Bool,
+        contains,
+    )
+    .charges_own_work(),
+    generic("element", &[CONTAINER, NUMBER], element_type, |args| {
+        element_at_wrapped_index(args, args.ordered(0)?).cloned()
     })
     .nullable()
-    .pays_itself(),
-    function("index", &[ANY, ANY], Kind::Number, index),
+    .charges_own_work(),
+    function("index", &[ANY, ANY], StaticType::Number, index),
     function(
         "length",
         &[CONTAINER.known(Extent::Nothing)],
-        Kind::Number,
+        StaticType::Number,
         length,
     )
-    .pays_itself(),
+    .charges_own_work(),
     generic(
         "matchkeys",
         &[KNOWN_LIST, KNOWN_LIST, KNOWN_LIST],
-        |a| a.unified([a.ty(1)?, a.ty(2)?]).and(first_type(a)),
+        |args| {
+            args.unified([args.ty(1)?, args.ty(2)?])
+                .and(first_type(args))
+        },
         match_keys,
     ),
     generic("one", &[ANY], only_type, only).nullable(),
@@ -53,8 +62,8 @@ fn truth(value: &Value) -> Option<bool> {
     value.is_known().then(|| value.as_bool() == Some(true))
 }
 
-fn all_true(a: &Arguments<'_>) -> Result<Value> {
-    let outcome = a
+fn all_true(args: &Arguments<'_>) -> Result<Value> {
+    let outcome = args
         .elements(0)?
         .iter()
         .map(truth)
@@ -80,11 +89,11 @@ fn any(truths: impl Iterator<Item = Option<bool>>) -> Value {
 
 /// Whether each element is equal to the second argument.
 fn matches<'a>(
-    a: &'a Arguments<'_>,
+    args: &'a Arguments<'_>,
     elements: &'a [Value],
 ) -> Result<impl Iterator<Item = Option<bool>> + 'a> {
-    let wanted = a.value(1)?;
-    a.budget().spend(if wanted.is_wholly_known() {
+    let wanted = args.value(1)?;
+    args.budget().spend(if wanted.is_wholly_known() {
         0
     } else {
         elements.len().saturating_mul(wanted.size())
@@ -92,11 +101,11 @@ fn matches<'a>(
     Ok(elements.iter().map(|element| element.equals(wanted)))
 }
 
-fn contains(a: &Arguments<'_>) -> Result<Value> {
-    let collection = a.value(0)?;
-    let elements = a.elements(0)?;
-    let wanted = a.value(1)?;
-    if wanted.is_null() && !a.evaluator.has(Revision::NullArguments) {
+fn contains(args: &Arguments<'_>) -> Result<Value> {
+    let collection = args.value(0)?;
+    let elements = args.elements(0)?;
+    let wanted = args.value(1)?;
+    if wanted.is_null() && !args.evaluator.has(Revision::NullArguments) {
         return Err(invalid(
             1,
             "it must not be null before Terraform 1.16 and OpenTofu 1.13",
@@ -111,13 +120,13 @@ fn contains(a: &Arguments<'_>) -> Result<Value> {
         let found = elements.binary_search_by(|element| element.identity().cmp(&wanted));
         return Ok(found.is_ok().into());
     }
-    a.budget()
+    args.budget()
         .spend(collection.size().saturating_add(wanted.size()))?;
-    Ok(any(matches(a, elements)?))
+    Ok(any(matches(args, elements)?))
 }
 
-fn index(a: &Arguments<'_>) -> Result<Value> {
-    match matches(a, a.ordered(0)?)?
+fn index(args: &Arguments<'_>) -> Result<Value> {
+    match matches(args, args.ordered(0)?)?
         .enumerate()
         .find(|(_, equal)| *equal != Some(false))
     {
@@ -127,10 +136,10 @@ fn index(a: &Arguments<'_>) -> Result<Value> {
     }
 }
 
-fn coalesce(a: &Arguments<'_>) -> Result<Value> {
-    let ty = a.unified(a.values.iter().map(Value::ty))?;
-    for index in 0..a.values.len() {
-        match a.converted(index, &ty)? {
+fn coalesce(args: &Arguments<'_>) -> Result<Value> {
+    let ty = args.unified(args.values.iter().map(Value::ty))?;
+    for index in 0..args.values.len() {
+        match args.converted(index, &ty)? {
             value if !value.is_known() => return Ok(Value::unknown(ty)),
             value if value.is_null() || value.as_str() == Some("") => {}
             value => return Ok(value),
@@ -139,10 +148,14 @@ fn coalesce(a: &Arguments<'_>) -> Result<Value> {
     fail("all arguments are null or empty strings")
 }
 
-fn coalesce_list(a: &Arguments<'_>) -> Result<Value> {
-    (0..a.values.iter().take_while(|value| value.is_known()).count())
-        .try_for_each(|index| a.ordered_type(index).map(drop))?;
-    match a.values.iter().find(|value| {
+fn coalesce_list(args: &Arguments<'_>) -> Result<Value> {
+    (0..args
+        .values
+        .iter()
+        .take_while(|value| value.is_known())
+        .count())
+        .try_for_each(|index| args.ordered_type(index).map(drop))?;
+    match args.values.iter().find(|value| {
         !value.is_known()
             || value
                 .as_sequence()
@@ -155,30 +168,33 @@ fn coalesce_list(a: &Arguments<'_>) -> Result<Value> {
 }
 
 /// The index wraps around, and a negative one counts from the end.
-fn wrapped<'t, T>(a: &Arguments<'_>, all: &'t [T]) -> Result<&'t T> {
-    let index = a.integer(1)?;
+fn element_at_wrapped_index<'t, T>(args: &Arguments<'_>, all: &'t [T]) -> Result<&'t T> {
+    let index = args.integer(1)?;
     let length = all.len() as i64;
     let element = index
         .checked_rem_euclid(length)
         .and_then(|position| all.get(usize::try_from(position).ok()?))
         .ok_or_else(|| invalid(0, "it is empty"))?;
-    if index % length < 0 && matches!(a.ty(0)?, Type::Tuple(_)) && !a.evaluator.follows_1_15() {
-        a.evaluator.leniency.set(Some(
+    if index % length < 0 && matches!(args.ty(0)?, Type::Tuple(_)) && !args.evaluator.follows_1_15()
+    {
+        args.evaluator.leniency.set(Some(
             "`element` takes no negative index into a tuple; use `tolist`, or add the length",
         ));
     }
     Ok(element)
 }
 
-fn element_type(a: &Arguments<'_>) -> Result<Type> {
-    match a.ordered_type(0)? {
-        Type::Tuple(types) if a.value(1)?.is_known() => wrapped(a, types).cloned(),
+fn element_type(args: &Arguments<'_>) -> Result<Type> {
+    match args.ordered_type(0)? {
+        Type::Tuple(types) if args.value(1)?.is_known() => {
+            element_at_wrapped_index(args, types).cloned()
+        }
         ty => Ok(ty.element().cloned().unwrap_or(Type::Dynamic)),
     }
 }
 
-fn length(a: &Arguments<'_>) -> Result<Value> {
-    let value = a.value(0)?;
+fn length(args: &Arguments<'_>) -> Result<Value> {
+    let value = args.value(0)?;
     let between = |min: usize, max: Option<Number>| {
         Value::refined(
             Type::Number,
@@ -200,16 +216,16 @@ fn length(a: &Arguments<'_>) -> Result<Value> {
             Some(known.max_length.map_or(i64::MAX.into(), Number::from)),
         ),
         (Type::Dynamic, _) => Value::unknown(Type::Number),
-        (Type::Bool | Type::Number, _) => return Err(a.expected(0, "a string or a collection")),
+        (Type::Bool | Type::Number, _) => return Err(args.expected(0, "a string or a collection")),
     })
 }
 
-fn match_keys(a: &Arguments<'_>) -> Result<Value> {
-    let ty = a.unified([a.ty(1)?, a.ty(2)?])?;
-    let values = a.elements(0)?;
-    let keys = a.converted(1, &ty)?;
-    let wanted = a.converted(2, &ty)?;
-    if values.len() != a.elements(1)?.len() {
+fn match_keys(args: &Arguments<'_>) -> Result<Value> {
+    let ty = args.unified([args.ty(1)?, args.ty(2)?])?;
+    let values = args.elements(0)?;
+    let keys = args.converted(1, &ty)?;
+    let wanted = args.converted(2, &ty)?;
+    if values.len() != args.elements(1)?.len() {
         return Err(invalid(1, "there must be as many keys as values"));
     }
     let wanted: BTreeSet<_> = wanted.items().map(|(_, key)| key.identity()).collect();
@@ -218,27 +234,27 @@ fn match_keys(a: &Arguments<'_>) -> Result<Value> {
         .zip(keys.items())
         .filter(|(_, (_, key))| wanted.contains(&key.identity()));
     Ok(Value::sequence(
-        a.ty(0)?,
+        args.ty(0)?,
         found.map(|(value, _)| value.clone()).collect(),
     ))
 }
 
-fn only_type(a: &Arguments<'_>) -> Result<Type> {
-    match a.ty(0)? {
+fn only_type(args: &Arguments<'_>) -> Result<Type> {
+    match args.ty(0)? {
         Type::List(element) | Type::Set(element) => Ok(Type::clone(element)),
         Type::Tuple(types) if types.len() <= 1 => {
             Ok(types.first().cloned().unwrap_or(Type::Dynamic))
         }
         Type::Tuple(_) => Err(invalid(0, "it has more than one element")),
-        _ => Err(a.expected(0, "a list, a set or a tuple")),
+        _ => Err(args.expected(0, "a list, a set or a tuple")),
     }
 }
 
-fn only(a: &Arguments<'_>) -> Result<Value> {
-    match a.elements(0)? {
-        [] => only_type(a).map(Value::null),
+fn only(args: &Arguments<'_>) -> Result<Value> {
+    match args.elements(0)? {
+        [] => only_type(args).map(Value::null),
         [element] => Ok(element.clone()),
-        _ if !a.value(0)?.has_known_length() => only_type(a).map(Value::unknown),
+        _ if !args.value(0)?.has_known_length() => only_type(args).map(Value::unknown),
         _ => Err(invalid(0, "it has more than one element")),
     }
 }

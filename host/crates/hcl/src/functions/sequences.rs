@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::arguments::{Arguments, first_type, invalid};
 use super::signature::{
-    CONTAINER, Extent, Function, Kind, LIST, NUMBER, STRINGS, function, generic,
+    CONTAINER, Extent, Function, LIST, NUMBER, STRINGS, StaticType, function, generic,
 };
 use crate::failure::Result;
 use crate::types::{Type, convert};
@@ -14,46 +14,46 @@ pub(super) const FUNCTIONS: &[Function] = &[
     generic(
         "chunklist",
         &[LIST.unmarked(Extent::Top), NUMBER],
-        |a| first_type(a).map(Type::list),
+        |args| first_type(args).map(Type::list),
         chunks,
     ),
     function(
         "compact",
         &[STRINGS.known(Extent::All)],
-        Kind::List(&Kind::String),
+        StaticType::List(&StaticType::String),
         compact,
     ),
     generic("concat", &[CONTAINER], concatenated_type, concatenate).rest(CONTAINER),
     generic("distinct", &[LIST.known(Extent::All)], first_type, distinct),
-    function("flatten", &[CONTAINER], Kind::Any, flatten),
+    function("flatten", &[CONTAINER], StaticType::Any, flatten),
     generic("reverse", &[CONTAINER], reversed_type, reverse),
     generic("slice", &[CONTAINER, NUMBER, NUMBER], slice_type, slice),
     function(
         "sort",
         &[STRINGS.known(Extent::Nothing)],
-        Kind::List(&Kind::String),
+        StaticType::List(&StaticType::String),
         sort,
     ),
 ];
 
-fn chunks(a: &Arguments<'_>) -> Result<Value> {
-    let ty = a.ty(0)?;
-    let size = match a.count(1)? {
+fn chunks(args: &Arguments<'_>) -> Result<Value> {
+    let ty = args.ty(0)?;
+    let size = match args.count(1)? {
         0 => usize::MAX,
         size => size,
     };
     Ok(Value::list(
         ty.clone(),
-        a.elements(0)?
+        args.elements(0)?
             .chunks(size)
             .map(|chunk| Value::sequence(ty, chunk.to_vec()))
             .collect(),
     ))
 }
 
-fn compact(a: &Arguments<'_>) -> Result<Value> {
+fn compact(args: &Arguments<'_>) -> Result<Value> {
     Ok(Value::strings(
-        a.elements(0)?
+        args.elements(0)?
             .iter()
             .filter_map(Value::as_str)
             .filter(|text| !text.is_empty()),
@@ -61,18 +61,18 @@ fn compact(a: &Arguments<'_>) -> Result<Value> {
 }
 
 /// The type of the result, if all arguments are lists that have one in common.
-fn common_list(a: &Arguments<'_>) -> Result<Option<Type>> {
-    let types: Vec<&Type> = (0..a.values.len())
-        .map(|index| a.ordered_type(index))
+fn common_list(args: &Arguments<'_>) -> Result<Option<Type>> {
+    let types: Vec<&Type> = (0..args.values.len())
+        .map(|index| args.ordered_type(index))
         .collect::<Result<_>>()?;
     Ok(if types.iter().all(|ty| matches!(ty, Type::List(_))) {
-        a.unified(types).ok()
+        args.unified(types).ok()
     } else {
         None
     })
 }
 
-fn concatenated_type(a: &Arguments<'_>) -> Result<Type> {
+fn concatenated_type(args: &Arguments<'_>) -> Result<Type> {
     let types = |value: &Value| match value.as_sequence() {
         Some(elements) => Some(
             elements
@@ -87,33 +87,37 @@ fn concatenated_type(a: &Arguments<'_>) -> Result<Type> {
             .then(|| value.ty().parts().cloned().collect()),
     };
     let tuple = || {
-        a.values
+        args.values
             .iter()
             .map(types)
             .collect::<Option<Vec<_>>>()
             .map_or(Type::Dynamic, |types| Type::Tuple(types.concat().into()))
     };
-    Ok(common_list(a)?.unwrap_or_else(tuple))
+    Ok(common_list(args)?.unwrap_or_else(tuple))
 }
 
-fn concatenate(a: &Arguments<'_>) -> Result<Value> {
-    let ty = common_list(a)?.unwrap_or(Type::Dynamic);
+fn concatenate(args: &Arguments<'_>) -> Result<Value> {
+    let ty = common_list(args)?.unwrap_or(Type::Dynamic);
     let mut elements = Vec::new();
-    for index in 0..a.values.len() {
-        elements.extend_from_slice(a.converted(index, &ty)?.as_sequence().unwrap_or_default());
+    for index in 0..args.values.len() {
+        elements.extend_from_slice(
+            args.converted(index, &ty)?
+                .as_sequence()
+                .unwrap_or_default(),
+        );
     }
     // Where the common type says `any`, the elements can still differ.
     if ty.has_dynamic() && !elements.is_empty() {
-        return convert(&Value::tuple(elements), &ty, a.budget());
+        return convert(&Value::tuple(elements), &ty, args.budget());
     }
     Ok(Value::sequence(&ty, elements))
 }
 
-fn distinct(a: &Arguments<'_>) -> Result<Value> {
+fn distinct(args: &Arguments<'_>) -> Result<Value> {
     let mut seen = BTreeSet::new();
     Ok(Value::sequence(
-        a.ty(0)?,
-        a.elements(0)?
+        args.ty(0)?,
+        args.elements(0)?
             .iter()
             .filter(|element| seen.insert(element.identity()))
             .cloned()
@@ -121,11 +125,11 @@ fn distinct(a: &Arguments<'_>) -> Result<Value> {
     ))
 }
 
-fn flatten(a: &Arguments<'_>) -> Result<Value> {
-    a.elements(0)?;
+fn flatten(args: &Arguments<'_>) -> Result<Value> {
+    args.elements(0)?;
     let mut leaves = Vec::new();
     let mut marks = Marks::NONE;
-    let is_known = collect_leaves(a.value(0)?, &mut leaves, &mut marks);
+    let is_known = collect_leaves(args.value(0)?, &mut leaves, &mut marks);
     Ok(if is_known {
         Value::tuple(leaves)
     } else {
@@ -149,24 +153,24 @@ fn collect_leaves(value: &Value, leaves: &mut Vec<Value>, marks: &mut Marks) -> 
         })
 }
 
-fn reversed_type(a: &Arguments<'_>) -> Result<Type> {
-    match a.ty(0)? {
+fn reversed_type(args: &Arguments<'_>) -> Result<Type> {
+    match args.ty(0)? {
         Type::List(element) | Type::Set(element) => Ok(Type::List(element.clone())),
         Type::Tuple(types) => Ok(Type::Tuple(types.iter().rev().cloned().collect())),
-        _ => Err(a.expected(0, "a list, a set or a tuple")),
+        _ => Err(args.expected(0, "a list, a set or a tuple")),
     }
 }
 
-fn reverse(a: &Arguments<'_>) -> Result<Value> {
+fn reverse(args: &Arguments<'_>) -> Result<Value> {
     Ok(Value::sequence(
-        &reversed_type(a)?,
-        a.elements(0)?.iter().rev().cloned().collect(),
+        &reversed_type(args)?,
+        args.elements(0)?.iter().rev().cloned().collect(),
     ))
 }
 
-fn cut<'t, T>(a: &Arguments<'_>, all: &'t [T]) -> Result<&'t [T]> {
-    let start = a.count(1)?;
-    let end = a.count(2)?;
+fn slice_by_arguments<'t, T>(args: &Arguments<'_>, all: &'t [T]) -> Result<&'t [T]> {
+    let start = args.count(1)?;
+    let end = args.count(2)?;
     let head = all.get(..end).ok_or_else(|| {
         invalid(
             2,
@@ -177,22 +181,25 @@ fn cut<'t, T>(a: &Arguments<'_>, all: &'t [T]) -> Result<&'t [T]> {
         .ok_or_else(|| invalid(1, "the start is after the end"))
 }
 
-fn slice_type(a: &Arguments<'_>) -> Result<Type> {
-    match a.ordered_type(0)? {
-        Type::Tuple(types) if a.rest(1).iter().all(Value::is_known) => {
-            Ok(Type::Tuple(cut(a, types)?.into()))
+fn slice_type(args: &Arguments<'_>) -> Result<Type> {
+    match args.ordered_type(0)? {
+        Type::Tuple(types) if args.rest(1).iter().all(Value::is_known) => {
+            Ok(Type::Tuple(slice_by_arguments(args, types)?.into()))
         }
         Type::Tuple(_) => Ok(Type::Dynamic),
         list => Ok(list.clone()),
     }
 }
 
-fn slice(a: &Arguments<'_>) -> Result<Value> {
-    Ok(Value::sequence(a.ty(0)?, cut(a, a.ordered(0)?)?.to_vec()))
+fn slice(args: &Arguments<'_>) -> Result<Value> {
+    Ok(Value::sequence(
+        args.ty(0)?,
+        slice_by_arguments(args, args.ordered(0)?)?.to_vec(),
+    ))
 }
 
-fn sort(a: &Arguments<'_>) -> Result<Value> {
-    let list = a.value(0)?;
+fn sort(args: &Arguments<'_>) -> Result<Value> {
+    let list = args.value(0)?;
     if !list.is_wholly_known() {
         return Ok(Value::refined(
             list.ty().clone(),
@@ -202,7 +209,7 @@ fn sort(a: &Arguments<'_>) -> Result<Value> {
             },
         ));
     }
-    let mut texts = a.texts(0)?;
+    let mut texts = args.texts(0)?;
     texts.sort_unstable();
     Ok(Value::strings(texts))
 }

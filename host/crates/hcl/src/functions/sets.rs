@@ -3,34 +3,37 @@
 use std::collections::BTreeSet;
 
 use super::arguments::Arguments;
-use super::signature::{CONTAINER, Extent, Function, Kind, Parameter, function, generic};
+use super::signature::{CONTAINER, Extent, Function, Parameter, StaticType, function, generic};
 use crate::failure::Result;
 use crate::types::{Type, convert};
 use crate::value::{Refinement, Value};
 
-const SET: Parameter = Parameter::of(Kind::Set(&Kind::Any));
+const SET: Parameter = Parameter::of(StaticType::Set(&StaticType::Any));
 const KNOWN_SET: Parameter = SET.known(Extent::All);
 const FACTOR: Parameter = CONTAINER.known(Extent::Nothing);
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    generic("setintersection", &[KNOWN_SET], common_type, |a| {
-        filter(a, true)
+    generic("setintersection", &[KNOWN_SET], common_type, |args| {
+        filter_first_set(args, true)
     })
     .rest(KNOWN_SET),
-    function("setproduct", &[FACTOR, FACTOR], Kind::Any, product).rest(FACTOR),
-    generic("setsubtract", &[KNOWN_SET, KNOWN_SET], common_type, |a| {
-        filter(a, false)
-    }),
+    function("setproduct", &[FACTOR, FACTOR], StaticType::Any, product).rest(FACTOR),
+    generic(
+        "setsubtract",
+        &[KNOWN_SET, KNOWN_SET],
+        common_type,
+        |args| filter_first_set(args, false),
+    ),
     generic("setunion", &[SET], common_type, union).rest(SET),
 ];
 
 /// `[]` says nothing about the type of the elements.
-fn common_type(a: &Arguments<'_>) -> Result<Type> {
+fn common_type(args: &Arguments<'_>) -> Result<Type> {
     let is_blank = |set: &Value| {
         set.ty().element() == Some(&Type::Dynamic) && set.as_sequence().is_some_and(<[_]>::is_empty)
     };
-    a.unified(
-        a.values
+    args.unified(
+        args.values
             .iter()
             .filter(|set| !is_blank(set))
             .filter_map(|set| set.ty().element()),
@@ -39,10 +42,11 @@ fn common_type(a: &Arguments<'_>) -> Result<Type> {
 }
 
 /// The elements of each argument, in the common type.
-fn members(a: &Arguments<'_>, ty: &Type) -> Result<Vec<Vec<Value>>> {
-    (0..a.values.len())
+fn members(args: &Arguments<'_>, ty: &Type) -> Result<Vec<Vec<Value>>> {
+    (0..args.values.len())
         .map(|index| {
-            Ok(a.converted(index, ty)?
+            Ok(args
+                .converted(index, ty)?
                 .as_sequence()
                 .unwrap_or_default()
                 .to_vec())
@@ -50,46 +54,47 @@ fn members(a: &Arguments<'_>, ty: &Type) -> Result<Vec<Vec<Value>>> {
         .collect()
 }
 
-fn set_of(a: &Arguments<'_>, elements: Vec<Value>, ty: &Type) -> Result<Value> {
-    convert(&Value::tuple(elements), ty, a.budget())
+fn set_of(args: &Arguments<'_>, elements: Vec<Value>, ty: &Type) -> Result<Value> {
+    convert(&Value::tuple(elements), ty, args.budget())
 }
 
-fn union(a: &Arguments<'_>) -> Result<Value> {
-    let ty = common_type(a)?;
-    set_of(a, members(a, &ty)?.concat(), &ty)
+fn union(args: &Arguments<'_>) -> Result<Value> {
+    let ty = common_type(args)?;
+    set_of(args, members(args, &ty)?.concat(), &ty)
 }
 
 /// The elements of the first set that are in all the others, or in none.
-fn filter(a: &Arguments<'_>, is_in_others: bool) -> Result<Value> {
-    let ty = common_type(a)?;
-    let mut sets = members(a, &ty)?.into_iter();
+fn filter_first_set(args: &Arguments<'_>, is_in_others: bool) -> Result<Value> {
+    let ty = common_type(args)?;
+    let mut sets = members(args, &ty)?.into_iter();
     let mut kept = sets.next().unwrap_or_default();
     for set in sets {
         let set: BTreeSet<_> = set.iter().map(Value::identity).collect();
         kept.retain(|element| set.contains(&element.identity()) == is_in_others);
     }
-    set_of(a, kept, &ty)
+    set_of(args, kept, &ty)
 }
 
-fn factor_type(a: &Arguments<'_>, index: usize) -> Result<Type> {
-    let ty = a.ty(index)?;
+fn factor_type(args: &Arguments<'_>, index: usize) -> Result<Type> {
+    let ty = args.ty(index)?;
     if ty.is_sequence() {
-        a.unified(ty.parts())
+        args.unified(ty.parts())
             .map_err(|failure| failure.in_argument(index))
     } else {
-        Err(a.expected(index, "a list, a set or a tuple"))
+        Err(args.expected(index, "a list, a set or a tuple"))
     }
 }
 
 /// The product is a list, unless a factor is a set.
-fn product_type(a: &Arguments<'_>) -> Result<Type> {
+fn product_type(args: &Arguments<'_>) -> Result<Type> {
     let row = Type::Tuple(
-        (0..a.values.len())
-            .map(|index| factor_type(a, index))
+        (0..args.values.len())
+            .map(|index| factor_type(args, index))
             .collect::<Result<_>>()?,
     );
     Ok(
-        if a.values
+        if args
+            .values
             .iter()
             .any(|factor| matches!(factor.ty(), Type::Set(_)))
         {
@@ -100,13 +105,13 @@ fn product_type(a: &Arguments<'_>) -> Result<Type> {
     )
 }
 
-fn product(a: &Arguments<'_>) -> Result<Value> {
-    if a.values.iter().any(Value::is_untyped) {
+fn product(args: &Arguments<'_>) -> Result<Value> {
+    if args.values.iter().any(Value::is_untyped) {
         return Ok(Value::untyped());
     }
-    let ty = product_type(a)?;
-    let factors: Vec<Value> = (0..a.values.len())
-        .map(|index| a.converted(index, &Type::list(factor_type(a, index)?)))
+    let ty = product_type(args)?;
+    let factors: Vec<Value> = (0..args.values.len())
+        .map(|index| args.converted(index, &Type::list(factor_type(args, index)?)))
         .collect::<Result<_>>()?;
     if !factors.iter().all(Value::is_known) {
         let max_length = factors.iter().try_fold(1_usize, |product, factor| {
@@ -134,7 +139,7 @@ fn product(a: &Arguments<'_>) -> Result<Value> {
             .sum::<usize>()
             .saturating_mul(count / factor.len().max(1))
     };
-    a.budget()
+    args.budget()
         .fit(factors.iter().map(share).fold(count, usize::saturating_add))?;
     let rows: Vec<Value> = (0..count).map(|index| row(&factors, index)).collect();
     let element = rows.first().map(|row| row.ty().clone());

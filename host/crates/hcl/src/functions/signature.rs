@@ -16,17 +16,17 @@ use crate::value::{Marks, Refinement, Value};
 
 /// A type that can be written in a constant.
 #[derive(Clone, Copy)]
-pub(super) enum Kind {
+pub(super) enum StaticType {
     Any,
     Bool,
     Number,
     String,
-    List(&'static Kind),
-    Set(&'static Kind),
-    Map(&'static Kind),
+    List(&'static StaticType),
+    Set(&'static StaticType),
+    Map(&'static StaticType),
 }
 
-impl Kind {
+impl StaticType {
     pub(super) fn ty(self) -> Type {
         match self {
             Self::Any => Type::Dynamic,
@@ -51,17 +51,17 @@ pub(super) enum Extent {
 
 #[derive(Clone, Copy)]
 pub(super) struct Parameter {
-    kind: Kind,
+    kind: StaticType,
     nullable: bool,
     known: Extent,
     unmarked: Extent,
 }
 
-pub(super) const ANY: Parameter = Parameter::of(Kind::Any);
-pub(super) const NUMBER: Parameter = Parameter::of(Kind::Number);
-pub(super) const STRING: Parameter = Parameter::of(Kind::String);
-pub(super) const LIST: Parameter = Parameter::of(Kind::List(&Kind::Any));
-pub(super) const STRINGS: Parameter = Parameter::of(Kind::List(&Kind::String));
+pub(super) const ANY: Parameter = Parameter::of(StaticType::Any);
+pub(super) const NUMBER: Parameter = Parameter::of(StaticType::Number);
+pub(super) const STRING: Parameter = Parameter::of(StaticType::String);
+pub(super) const LIST: Parameter = Parameter::of(StaticType::List(&StaticType::Any));
+pub(super) const STRINGS: Parameter = Parameter::of(StaticType::List(&StaticType::String));
 /// A collection whose elements keep their marks.
 pub(super) const CONTAINER: Parameter = ANY.unmarked(Extent::Top);
 /// Any value, as it is.
@@ -71,7 +71,7 @@ pub(super) const RAW: Parameter = ANY
     .unmarked(Extent::Nothing);
 
 impl Parameter {
-    pub(super) const fn of(kind: Kind) -> Self {
+    pub(super) const fn of(kind: StaticType) -> Self {
         Self {
             kind,
             nullable: false,
@@ -122,20 +122,20 @@ impl Parameter {
 
 /// What a function uses that a template may not.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Reach {
+pub(crate) enum FunctionReach {
     Values,
     Files,
     Templates,
     TemplateFiles,
 }
 
-type Code<T> = fn(&Arguments<'_>) -> Result<T>;
+type Implementation<T> = fn(&Arguments<'_>) -> Result<T>;
 
 /// The type of a result that is unknown.
 #[derive(Clone, Copy)]
-enum Returns {
-    Fixed(Kind),
-    Computed(Code<Type>),
+enum ReturnType {
+    Fixed(StaticType),
+    Computed(Implementation<Type>),
 }
 
 #[derive(Clone, Copy)]
@@ -143,28 +143,28 @@ pub(crate) struct Function {
     pub(super) name: &'static str,
     parameters: &'static [Parameter],
     rest: Option<Parameter>,
-    returns: Returns,
-    code: Code<Value>,
+    returns: ReturnType,
+    code: Implementation<Value>,
     nullable: bool,
-    pays_itself: bool,
-    reach: Reach,
+    charges_own_work: bool,
+    reach: FunctionReach,
 }
 
 pub(super) const fn function(
     name: &'static str,
     parameters: &'static [Parameter],
-    returns: Kind,
-    code: Code<Value>,
+    returns: StaticType,
+    code: Implementation<Value>,
 ) -> Function {
     Function {
         name,
         parameters,
         rest: None,
-        returns: Returns::Fixed(returns),
+        returns: ReturnType::Fixed(returns),
         code,
         nullable: false,
-        pays_itself: false,
-        reach: Reach::Values,
+        charges_own_work: false,
+        reach: FunctionReach::Values,
     }
 }
 
@@ -172,12 +172,12 @@ pub(super) const fn function(
 pub(super) const fn generic(
     name: &'static str,
     parameters: &'static [Parameter],
-    returns: Code<Type>,
-    code: Code<Value>,
+    returns: Implementation<Type>,
+    code: Implementation<Value>,
 ) -> Function {
     Function {
-        returns: Returns::Computed(returns),
-        ..function(name, parameters, Kind::Any, code)
+        returns: ReturnType::Computed(returns),
+        ..function(name, parameters, StaticType::Any, code)
     }
 }
 
@@ -199,18 +199,18 @@ impl Function {
     }
 
     /// It does not walk over its arguments, so it is not charged for their size.
-    pub(super) const fn pays_itself(self) -> Self {
+    pub(super) const fn charges_own_work(self) -> Self {
         Self {
-            pays_itself: true,
+            charges_own_work: true,
             ..self
         }
     }
 
-    pub(super) const fn reaching(self, reach: Reach) -> Self {
+    pub(super) const fn reaching(self, reach: FunctionReach) -> Self {
         Self { reach, ..self }
     }
 
-    pub(crate) fn reach(&self) -> Reach {
+    pub(crate) fn reach(&self) -> FunctionReach {
         self.reach
     }
 
@@ -222,7 +222,7 @@ impl Function {
     ) -> Result<Value> {
         self.check_count(given.len())?;
         let pay = |value: &Value| {
-            let is_flat_rate = self.pays_itself && !value.ty().is_primitive();
+            let is_flat_rate = self.charges_own_work && !value.ty().is_primitive();
             evaluator
                 .budget
                 .spend(if is_flat_rate { 1 } else { value.size() })
@@ -253,16 +253,21 @@ impl Function {
             is_ephemeral: marks.ephemeral,
             moment: Moment::Plan,
         };
-        if !waits && matches!(self.reach, Reach::Files | Reach::TemplateFiles) {
+        if !waits
+            && matches!(
+                self.reach,
+                FunctionReach::Files | FunctionReach::TemplateFiles
+            )
+        {
             arguments.moment = super::files::moment(&arguments, given)?;
         }
-        let waits =
-            waits || (matches!(self.reach, Reach::Files) && super::files::is_pending(&arguments));
+        let waits = waits
+            || (matches!(self.reach, FunctionReach::Files) && super::files::is_pending(&arguments));
         let result = match self.returns {
             _ if !waits => (self.code)(&arguments)?,
             _ if is_untyped => Value::untyped(),
-            Returns::Fixed(kind) => Value::unknown(kind.ty()),
-            Returns::Computed(returns) => Value::unknown(returns(&arguments)?),
+            ReturnType::Fixed(kind) => Value::unknown(kind.ty()),
+            ReturnType::Computed(returns) => Value::unknown(returns(&arguments)?),
         };
         pay(&result)?;
         if result.is_known() || self.nullable {

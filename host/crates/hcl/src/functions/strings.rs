@@ -6,7 +6,9 @@ use pravo_cue_library::packages::{lower_case, title_case, upper_case};
 use unicode_segmentation::UnicodeSegmentation;
 
 use super::arguments::Arguments;
-use super::signature::{Extent, Function, Kind, NUMBER, Parameter, STRING, STRINGS, function};
+use super::signature::{
+    Extent, Function, NUMBER, Parameter, STRING, STRINGS, StaticType, function,
+};
 use crate::failure::Result;
 use crate::types::Type;
 use crate::value::Value;
@@ -14,49 +16,73 @@ use crate::value::Value;
 const KNOWN_STRINGS: Parameter = STRINGS.known(Extent::All);
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    function("chomp", &[STRING], Kind::String, |a| {
-        Ok(Value::string(a.text(0)?.trim_end_matches(['\r', '\n'])))
+    function("chomp", &[STRING], StaticType::String, |args| {
+        Ok(Value::string(args.text(0)?.trim_end_matches(['\r', '\n'])))
     }),
-    function("endswith", &[STRING, STRING], Kind::Bool, |a| {
-        Ok(a.text(0)?.ends_with(a.text(1)?).into())
+    function("endswith", &[STRING, STRING], StaticType::Bool, |args| {
+        Ok(args.text(0)?.ends_with(args.text(1)?).into())
     }),
-    function("indent", &[NUMBER, STRING], Kind::String, indent),
-    function("join", &[STRING, KNOWN_STRINGS], Kind::String, join).rest(KNOWN_STRINGS),
-    function("lower", &[STRING], Kind::String, |a| {
-        collected(a.text(0)?.chars().map(lower_case))
+    function("indent", &[NUMBER, STRING], StaticType::String, indent),
+    function("join", &[STRING, KNOWN_STRINGS], StaticType::String, join).rest(KNOWN_STRINGS),
+    function("lower", &[STRING], StaticType::String, |args| {
+        collected(args.text(0)?.chars().map(lower_case))
     }),
-    function("split", &[STRING, STRING], Kind::List(&Kind::String), split),
+    function(
+        "split",
+        &[STRING, STRING],
+        StaticType::List(&StaticType::String),
+        split,
+    ),
     function(
         "startswith",
         &[STRING.known(Extent::Nothing), STRING],
-        Kind::Bool,
+        StaticType::Bool,
         starts_with,
     ),
-    function("strcontains", &[STRING, STRING], Kind::Bool, |a| {
-        Ok(a.text(0)?.contains(a.text(1)?).into())
+    function("strcontains", &[STRING, STRING], StaticType::Bool, |args| {
+        Ok(args.text(0)?.contains(args.text(1)?).into())
     })
     .nullable(),
-    function("strrev", &[STRING], Kind::String, |a| {
-        collected(graphemes(a.text(0)?).into_iter().rev())
+    function("strrev", &[STRING], StaticType::String, |args| {
+        collected(graphemes(args.text(0)?).into_iter().rev())
     }),
-    function("substr", &[STRING, NUMBER, NUMBER], Kind::String, substring),
-    function("title", &[STRING], Kind::String, title),
-    function("trim", &[STRING, STRING], Kind::String, trim),
-    function("trimprefix", &[STRING, STRING], Kind::String, |a| {
-        Ok(Value::string(
-            a.text(0)?.strip_prefix(a.text(1)?).unwrap_or(a.text(0)?),
-        ))
+    function(
+        "substr",
+        &[STRING, NUMBER, NUMBER],
+        StaticType::String,
+        substring,
+    ),
+    function("title", &[STRING], StaticType::String, title),
+    function("trim", &[STRING, STRING], StaticType::String, trim),
+    function(
+        "trimprefix",
+        &[STRING, STRING],
+        StaticType::String,
+        |args| {
+            Ok(Value::string(
+                args.text(0)?
+                    .strip_prefix(args.text(1)?)
+                    .unwrap_or(args.text(0)?),
+            ))
+        },
+    ),
+    function("trimspace", &[STRING], StaticType::String, |args| {
+        Ok(Value::string(args.text(0)?.trim()))
     }),
-    function("trimspace", &[STRING], Kind::String, |a| {
-        Ok(Value::string(a.text(0)?.trim()))
-    }),
-    function("trimsuffix", &[STRING, STRING], Kind::String, |a| {
-        Ok(Value::string(
-            a.text(0)?.strip_suffix(a.text(1)?).unwrap_or(a.text(0)?),
-        ))
-    }),
-    function("upper", &[STRING], Kind::String, |a| {
-        collected(a.text(0)?.chars().map(upper_case))
+    function(
+        "trimsuffix",
+        &[STRING, STRING],
+        StaticType::String,
+        |args| {
+            Ok(Value::string(
+                args.text(0)?
+                    .strip_suffix(args.text(1)?)
+                    .unwrap_or(args.text(0)?),
+            ))
+        },
+    ),
+    function("upper", &[STRING], StaticType::String, |args| {
+        collected(args.text(0)?.chars().map(upper_case))
     }),
 ];
 
@@ -72,26 +98,26 @@ fn graphemes(text: &str) -> Vec<&str> {
     text.graphemes(true).collect()
 }
 
-fn indent(a: &Arguments<'_>) -> Result<Value> {
-    let spaces = a.count(0)?;
-    let text = a.text(1)?;
+fn indent(args: &Arguments<'_>) -> Result<Value> {
+    let spaces = args.count(0)?;
+    let text = args.text(1)?;
     let breaks = text.matches('\n').count();
     if breaks == 0 {
-        return a.value(1).cloned();
+        return args.value(1).cloned();
     }
-    a.budget().fit_text(breaks.saturating_mul(spaces))?;
+    args.budget().fit_text(breaks.saturating_mul(spaces))?;
     Ok(Value::string(
         text.replace('\n', &format!("\n{}", " ".repeat(spaces))),
     ))
 }
 
-fn join(a: &Arguments<'_>) -> Result<Value> {
-    let separator = a.text(0)?;
-    let texts = (1..a.values.len())
-        .map(|index| a.texts(index))
+fn join(args: &Arguments<'_>) -> Result<Value> {
+    let separator = args.text(0)?;
+    let texts = (1..args.values.len())
+        .map(|index| args.texts(index))
         .collect::<Result<Vec<_>>>()?
         .concat();
-    a.budget().fit_text(
+    args.budget().fit_text(
         separator
             .len()
             .saturating_mul(texts.len().saturating_sub(1)),
@@ -99,20 +125,20 @@ fn join(a: &Arguments<'_>) -> Result<Value> {
     Ok(Value::string(texts.join(separator)))
 }
 
-fn split(a: &Arguments<'_>) -> Result<Value> {
-    let separator = a.text(0)?;
-    let text = a.text(1)?;
+fn split(args: &Arguments<'_>) -> Result<Value> {
+    let separator = args.text(0)?;
+    let text = args.text(1)?;
     let parts = || {
         text.split(separator)
             .filter(|part| !separator.is_empty() || !part.is_empty())
     };
-    a.budget().fit(parts().count())?;
+    args.budget().fit(parts().count())?;
     Ok(Value::strings(parts()))
 }
 
-fn starts_with(a: &Arguments<'_>) -> Result<Value> {
-    let text = a.value(0)?;
-    let prefix = a.text(1)?;
+fn starts_with(args: &Arguments<'_>) -> Result<Value> {
+    let text = args.value(0)?;
+    let prefix = args.text(1)?;
     let known = text.bounds().prefix;
     Ok(match text.as_str() {
         Some(text) => text.starts_with(prefix).into(),
@@ -121,10 +147,10 @@ fn starts_with(a: &Arguments<'_>) -> Result<Value> {
     })
 }
 
-fn substring(a: &Arguments<'_>) -> Result<Value> {
-    let text = a.text(0)?;
-    let offset = a.integer(1)?;
-    let length = a.integer(2)?;
+fn substring(args: &Arguments<'_>) -> Result<Value> {
+    let text = args.text(0)?;
+    let offset = args.integer(1)?;
+    let length = args.integer(2)?;
     let start = usize::try_from(offset).unwrap_or_else(|_| {
         text.graphemes(true)
             .count()
@@ -138,8 +164,8 @@ fn substring(a: &Arguments<'_>) -> Result<Value> {
     collected(text.graphemes(true).skip(start).take(length))
 }
 
-fn title(a: &Arguments<'_>) -> Result<Value> {
-    let text = a.text(0)?;
+fn title(args: &Arguments<'_>) -> Result<Value> {
+    let text = args.text(0)?;
     let separates = |c: char| {
         if c.is_ascii() {
             !c.is_ascii_alphanumeric() && c != '_'
@@ -154,9 +180,9 @@ fn title(a: &Arguments<'_>) -> Result<Value> {
     )
 }
 
-fn trim(a: &Arguments<'_>) -> Result<Value> {
-    let unwanted: BTreeSet<char> = a.text(1)?.chars().collect();
+fn trim(args: &Arguments<'_>) -> Result<Value> {
+    let unwanted: BTreeSet<char> = args.text(1)?.chars().collect();
     Ok(Value::string(
-        a.text(0)?.trim_matches(|c| unwanted.contains(&c)),
+        args.text(0)?.trim_matches(|c| unwanted.contains(&c)),
     ))
 }

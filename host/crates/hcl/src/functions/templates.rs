@@ -7,26 +7,35 @@ use pravo_diag::{Diagnostic, codes};
 
 use super::arguments::{Arguments, invalid};
 use super::files;
-use super::signature::{ANY, Function, Kind, Reach, STRING, function};
-use crate::eval::Place;
+use super::signature::{ANY, Function, FunctionReach, STRING, StaticType, function};
+use crate::eval::EvaluationContext;
 use crate::failure::{Failure, Result, fail, quoted};
-use crate::syntax::{Expression, Origin, Parser, is_identifier, parse_template};
+use crate::syntax::{Expression, Parser, TextOrigin, is_identifier, parse_template};
 use crate::types::{Type, convert};
 use crate::value::Value;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    function("templatefile", &[STRING, ANY], Kind::Any, |a| {
-        render(a, &*load(a)?, Place::TemplateFile)
+    function("templatefile", &[STRING, ANY], StaticType::Any, |args| {
+        render(args, &*load(args)?, EvaluationContext::TemplateFile)
     })
     .nullable()
-    .reaching(Reach::TemplateFiles),
-    function("templatestring", &[ANY, ANY], Kind::String, render_string).reaching(Reach::Templates),
+    .reaching(FunctionReach::TemplateFiles),
+    function(
+        "templatestring",
+        &[ANY, ANY],
+        StaticType::String,
+        render_string,
+    )
+    .reaching(FunctionReach::Templates),
 ];
 
 /// A template that is too large or too deep to parse stops the evaluation, like any other limit.
-fn inside<T>(a: &Arguments<'_>, result: std::result::Result<T, Diagnostic>) -> Result<T> {
+fn template_result<T>(
+    args: &Arguments<'_>,
+    result: std::result::Result<T, Diagnostic>,
+) -> Result<T> {
     result.or_else(|error| match error.code.as_str() {
-        codes::HCL_LIMIT => a.budget().exceed(error.summary),
+        codes::HCL_LIMIT => args.budget().exceed(error.summary),
         _ => Err(Failure {
             cause: Some(error.into()),
             ..Failure::new("the template has an error")
@@ -34,47 +43,48 @@ fn inside<T>(a: &Arguments<'_>, result: std::result::Result<T, Diagnostic>) -> R
     })
 }
 
-fn load(a: &Arguments<'_>) -> Result<Rc<Expression>> {
-    let path = files::path(a)?;
-    let cache = &a.evaluator.caches.templates;
+fn load(args: &Arguments<'_>) -> Result<Rc<Expression>> {
+    let path = files::path(args)?;
+    let cache = &args.evaluator.caches.templates;
     if let Some(template) = cache.borrow().get(&path) {
-        a.evaluator.note_file_use();
+        args.evaluator.note_file_use();
         return Ok(template.clone());
     }
-    let text: Arc<str> = files::text(a)?.into();
-    a.budget().spend(text.len())?;
-    let template = Rc::new(inside(
-        a,
-        parse_template(a.files().add_source(&path, text.clone()), &text),
+    let text: Arc<str> = files::text(args)?.into();
+    args.budget().spend(text.len())?;
+    let template = Rc::new(template_result(
+        args,
+        parse_template(args.files().add_source(&path, text.clone()), &text),
     )?);
     cache.borrow_mut().insert(path, template.clone());
     Ok(template)
 }
 
-fn render(a: &Arguments<'_>, template: &Expression, place: Place) -> Result<Value> {
-    let variables = a.entries(1)?;
+fn render(args: &Arguments<'_>, template: &Expression, place: EvaluationContext) -> Result<Value> {
+    let variables = args.entries(1)?;
     if let Some(name) = variables.keys().find(|name| !is_identifier(name)) {
         return Err(invalid(
             1,
             format!("{} cannot be the name of a variable", quoted(name)),
         ));
     }
-    match inside(a, a.evaluator.run(template, variables, place))? {
+    match template_result(args, args.evaluator.run(template, variables, place))? {
         result if result.is_null() => fail("the result of the template is null"),
         result => Ok(result),
     }
 }
 
-fn render_string(a: &Arguments<'_>) -> Result<Value> {
-    let text = a.text(0)?;
-    a.budget().spend(text.len())?;
-    let template = inside(
-        a,
-        Parser::new(text, Origin::Derived(a.span)).and_then(|mut parser| parser.whole_template()),
+fn render_string(args: &Arguments<'_>) -> Result<Value> {
+    let text = args.text(0)?;
+    args.budget().spend(text.len())?;
+    let template = template_result(
+        args,
+        Parser::new(text, TextOrigin::Derived(args.span))
+            .and_then(|mut parser| parser.whole_template()),
     )?;
     convert(
-        &render(a, &template, Place::TemplateString)?,
+        &render(args, &template, EvaluationContext::TemplateString)?,
         &Type::String,
-        a.budget(),
+        args.budget(),
     )
 }

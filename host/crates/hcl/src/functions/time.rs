@@ -6,7 +6,7 @@ use chrono::{DateTime, Datelike, FixedOffset, TimeDelta, Timelike, Utc};
 use pravo_cue_library::packages::parse_duration;
 
 use super::arguments::{Arguments, invalid};
-use super::signature::{Function, Kind, STRING, function};
+use super::signature::{Function, STRING, StaticType, function};
 use crate::failure::{Failure, Result, quoted};
 use crate::number::Number;
 use crate::types::Type;
@@ -15,20 +15,25 @@ use crate::value::Value;
 type Time = DateTime<FixedOffset>;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    function("formatdate", &[STRING, STRING], Kind::String, format_date),
-    function("plantimestamp", &[], Kind::String, |a| {
-        Ok(stamp(a.host().plan_time()))
+    function(
+        "formatdate",
+        &[STRING, STRING],
+        StaticType::String,
+        format_date,
+    ),
+    function("plantimestamp", &[], StaticType::String, |args| {
+        Ok(timestamp_or_unknown(args.host().plan_time()))
     }),
-    function("timeadd", &[STRING, STRING], Kind::String, add),
-    function("timecmp", &[STRING, STRING], Kind::Number, |a| {
-        Ok(Number::from(compared(a, 0)?.cmp(&compared(a, 1)?) as i64).into())
+    function("timeadd", &[STRING, STRING], StaticType::String, add),
+    function("timecmp", &[STRING, STRING], StaticType::Number, |args| {
+        Ok(Number::from(time_to_compare(args, 0)?.cmp(&time_to_compare(args, 1)?) as i64).into())
     }),
-    function("timestamp", &[], Kind::String, |a| {
-        Ok(stamp(a.host().now()))
+    function("timestamp", &[], StaticType::String, |args| {
+        Ok(timestamp_or_unknown(args.host().now()))
     }),
 ];
 
-fn stamp(time: Option<SystemTime>) -> Value {
+fn timestamp_or_unknown(time: Option<SystemTime>) -> Value {
     time.map_or_else(
         || Value::unknown(Type::String),
         |time| rfc3339(&DateTime::<Utc>::from(time).fixed_offset()),
@@ -45,8 +50,8 @@ pub(super) fn rfc3339(time: &Time) -> Value {
 }
 
 /// Small letters, a space for the `T` and leap seconds are not accepted.
-fn time(a: &Arguments<'_>, index: usize) -> Result<Time> {
-    let text = a.text(index)?;
+fn time(args: &Arguments<'_>, index: usize) -> Result<Time> {
+    let text = args.text(index)?;
     let time = DateTime::parse_from_rfc3339(text).ok().filter(|time| {
         text.is_ascii() && !text.contains(['t', 'z', ' ']) && time.nanosecond() < 1_000_000_000
     });
@@ -62,18 +67,18 @@ fn time(a: &Arguments<'_>, index: usize) -> Result<Time> {
 }
 
 /// Here Terraform also accepts an hour of one digit, a decimal comma, and some impossible zones.
-fn compared(a: &Arguments<'_>, index: usize) -> Result<Time> {
-    let rest = chrono::NaiveDateTime::parse_and_remainder(a.text(index)?, "%Y-%m-%dT%H:%M:%S");
+fn time_to_compare(args: &Arguments<'_>, index: usize) -> Result<Time> {
+    let rest = chrono::NaiveDateTime::parse_and_remainder(args.text(index)?, "%Y-%m-%dT%H:%M:%S");
     let is_unsupported = rest.is_ok_and(|(_, rest)| rest.contains(['Z', ':']));
-    time(a, index).map_err(|failure| Failure {
+    time(args, index).map_err(|failure| Failure {
         is_unsupported,
         ..failure
     })
 }
 
-fn add(a: &Arguments<'_>) -> Result<Value> {
-    let start = time(a, 0)?;
-    let text = a.text(1)?;
+fn add(args: &Arguments<'_>) -> Result<Value> {
+    let start = time(args, 0)?;
+    let text = args.text(1)?;
     let end = parse_duration(text)
         .ok()
         .and_then(|nanoseconds| start.checked_add_signed(TimeDelta::nanoseconds(nanoseconds)));
@@ -93,14 +98,14 @@ fn zone(time: &Time, utc: &str, layout: &str) -> String {
     }
 }
 
-fn format_date(a: &Arguments<'_>) -> Result<Value> {
-    let mut rest = a.text(0)?;
-    let time = time(a, 1)?;
+fn format_date(args: &Arguments<'_>) -> Result<Value> {
+    let mut rest = args.text(0)?;
+    let time = time(args, 1)?;
     let mut out = String::new();
-    a.budget().spend(rest.len())?;
+    args.budget().spend(rest.len())?;
     while let Some(first) = rest.chars().next() {
         if let Some(after) = rest.strip_prefix('\'') {
-            rest = literal(after, &mut out)?;
+            rest = copy_quoted_literal(after, &mut out)?;
             continue;
         }
         let (run, after) = rest.split_at(rest.find(|c| c != first).unwrap_or(rest.len()));
@@ -116,7 +121,7 @@ fn format_date(a: &Arguments<'_>) -> Result<Value> {
 
 /// Copies what follows a quote, and returns what follows the closing one. Two quotes stand for one,
 /// inside and outside.
-fn literal<'t>(mut rest: &'t str, out: &mut String) -> Result<&'t str> {
+fn copy_quoted_literal<'t>(mut rest: &'t str, out: &mut String) -> Result<&'t str> {
     if let Some(after) = rest.strip_prefix('\'') {
         out.push('\'');
         return Ok(after);

@@ -4,7 +4,7 @@
 use std::fmt::Write;
 
 use super::arguments::Arguments;
-use super::signature::{ANY, Extent, Function, Kind, function};
+use super::signature::{ANY, Extent, Function, StaticType, function};
 use crate::failure::Result;
 use crate::limits::Budget;
 use crate::value::{Data, Value};
@@ -17,17 +17,17 @@ const LONGEST_SIMPLE_KEY: usize = 128;
 pub(super) const FUNCTIONS: &[Function] = &[function(
     "yamlencode",
     &[ANY.nullable().known(Extent::All)],
-    Kind::String,
+    StaticType::String,
     encode,
 )
 .nullable()];
 
-fn encode(a: &Arguments<'_>) -> Result<Value> {
-    let value = a.value(0)?;
-    let mut writer = Writer {
+fn encode(args: &Arguments<'_>) -> Result<Value> {
+    let value = args.value(0)?;
+    let mut writer = YamlWriter {
         out: String::new(),
         column: 0,
-        budget: a.budget(),
+        budget: args.budget(),
     };
     writer.node(value, if value.as_str().is_some() { 2 } else { 0 })?;
     writer.start_line(0)?;
@@ -51,13 +51,13 @@ fn fits_a_block(text: &str) -> bool {
         && !text.split(is_break).any(|line| line.ends_with(' '))
 }
 
-struct Writer<'b> {
+struct YamlWriter<'b> {
     out: String,
     column: usize,
     budget: &'b Budget,
 }
 
-impl Writer<'_> {
+impl YamlWriter<'_> {
     fn put(&mut self, c: char) {
         self.out.push(c);
         self.column = if is_break(c) { 0 } else { self.column + 1 };
@@ -91,7 +91,7 @@ impl Writer<'_> {
                     }
                     match key.as_str() {
                         Some(key) if value.ty().is_mapping() => self.entry(key, part, indent)?,
-                        _ => self.after("- ", part, indent)?,
+                        _ => self.write_after_indicator("- ", part, indent)?,
                     }
                 }
             }
@@ -99,20 +99,25 @@ impl Writer<'_> {
         Ok(())
     }
 
-    fn after(&mut self, indicator: &str, value: &Value, indent: usize) -> Result<()> {
+    fn write_after_indicator(
+        &mut self,
+        indicator: &str,
+        value: &Value,
+        indent: usize,
+    ) -> Result<()> {
         self.write(indicator);
         self.node(value, indent + 2)
     }
 
     fn entry(&mut self, key: &str, value: &Value, indent: usize) -> Result<()> {
         if key.len() > LONGEST_SIMPLE_KEY || key.contains(is_break) {
-            self.after("? ", &Value::string(key), indent)?;
+            self.write_after_indicator("? ", &Value::string(key), indent)?;
             self.start_line(indent)?;
-            return self.after(": ", value, indent);
+            return self.write_after_indicator(": ", value, indent);
         }
         self.quoted(key, None)?;
         if value.items().next().is_none() {
-            return self.after(": ", value, indent);
+            return self.write_after_indicator(": ", value, indent);
         }
         let indent = if value.ty().is_sequence() {
             indent

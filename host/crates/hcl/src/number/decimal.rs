@@ -69,15 +69,15 @@ impl Decimal {
         let length = |digits: &str| digits.trim_end_matches('0').len();
         let lower_length = length(&lower);
         let upper_length = length(&upper);
-        let ties_to_it = shift > 1;
+        let includes_bounds = shift > 1;
         let decimal = Self::new(&own, places);
         let zeros = own.len() - own.trim_start_matches('0').len();
         for (count, ((low, digit), high)) in
             (1..).zip(lower.bytes().zip(own.bytes()).zip(upper.bytes()))
         {
-            let may_go_down = low != digit || (ties_to_it && count == lower_length);
+            let may_go_down = low != digit || (includes_bounds && count == lower_length);
             let may_go_up =
-                digit != high && (ties_to_it || digit + 1 < high || count < upper_length);
+                digit != high && (includes_bounds || digit + 1 < high || count < upper_length);
             match (may_go_down, may_go_up) {
                 (true, true) => return decimal.round(count as i64 - zeros as i64),
                 (false, false) => {}
@@ -135,7 +135,7 @@ impl Decimal {
     }
 
     /// The digits with a point in front of the one at `point`.
-    fn around(&self, point: i64, places: i64) -> String {
+    fn with_point(&self, point: i64, places: i64) -> String {
         let whole = ((point - 1).min(0)..point).map(|index| self.digit(index));
         whole
             .chain((places > 0).then_some('.'))
@@ -144,13 +144,13 @@ impl Decimal {
     }
 
     fn fixed(&self, places: Option<i64>) -> String {
-        self.around(self.point, places.unwrap_or(self.length() - self.point))
+        self.with_point(self.point, places.unwrap_or(self.length() - self.point))
     }
 
     fn scientific(&self, places: Option<i64>) -> String {
         format!(
             "{}e{:+03}",
-            self.around(1, places.unwrap_or(self.length() - 1)),
+            self.with_point(1, places.unwrap_or(self.length() - 1)),
             self.point - 1
         )
     }

@@ -245,14 +245,14 @@ impl Number {
     }
 
     pub(crate) fn floor(&self) -> Self {
-        self.whole(self.negative)
+        self.round_to_integer(self.negative)
     }
 
     pub(crate) fn ceil(&self) -> Self {
-        self.whole(!self.negative)
+        self.round_to_integer(!self.negative)
     }
 
-    fn whole(&self, away_from_zero: bool) -> Self {
+    fn round_to_integer(&self, away_from_zero: bool) -> Self {
         if self.exponent >= 0 {
             return Self {
                 negative: self.is_negative(),
@@ -357,7 +357,7 @@ impl Number {
                 self.precision,
             )
         };
-        let times = as_precise(self.divide(other)?.whole(false));
+        let times = as_precise(self.divide(other)?.round_to_integer(false));
         self.subtract(&as_precise(other.multiply(&times)?))
     }
 

@@ -65,12 +65,12 @@ impl Expression {
     /// The references to the scope, in the order of the source. That includes those in branches
     /// that will not be taken.
     pub fn references(&self) -> Vec<Reference<'_>> {
-        Uses::of(self).references
+        ExpressionUses::of(self).references
     }
 
     /// The calls of functions, at any depth.
     pub fn calls(&self) -> Vec<&Call> {
-        Uses::of(self).calls
+        ExpressionUses::of(self).calls
     }
 
     /// Whether it calls one of these built-in functions.
@@ -162,7 +162,7 @@ impl Body {
 
 /// What an expression uses.
 #[derive(Default)]
-pub(crate) struct Uses<'e> {
+pub(crate) struct ExpressionUses<'e> {
     pub(crate) references: Vec<Reference<'e>>,
     calls: Vec<&'e Call>,
     /// How many expressions were looked at.
@@ -171,7 +171,7 @@ pub(crate) struct Uses<'e> {
     bound: Vec<&'e str>,
 }
 
-impl<'e> Uses<'e> {
+impl<'e> ExpressionUses<'e> {
     pub(crate) fn of(expression: &'e Expression) -> Self {
         let mut uses = Self::default();
         uses.visit(expression);
@@ -182,15 +182,15 @@ impl<'e> Uses<'e> {
         self.size += 1;
         with_stack(|| match &expression.kind {
             ExpressionKind::Literal(_) => {}
-            ExpressionKind::Variable(name) => self.variable(name, expression.span, &[]),
+            ExpressionKind::Variable(name) => self.visit_variable(name, expression.span, &[]),
             ExpressionKind::Traversal(root, steps) => {
                 match &root.kind {
-                    ExpressionKind::Variable(name) => self.variable(name, root.span, steps),
+                    ExpressionKind::Variable(name) => self.visit_variable(name, root.span, steps),
                     _ => self.visit(root),
                 }
-                self.steps(steps);
+                self.visit_steps(steps);
             }
-            ExpressionKind::Tuple(parts) | ExpressionKind::Template(parts) => self.all(parts),
+            ExpressionKind::Tuple(parts) | ExpressionKind::Template(parts) => self.visit_all(parts),
             ExpressionKind::Object(items) | ExpressionKind::JsonObject(items) => {
                 for Item { key, value } in items {
                     // A key that is a bare name stands for itself, and not for a variable.
@@ -206,30 +206,30 @@ impl<'e> Uses<'e> {
             | ExpressionKind::Not(inner) => {
                 self.visit(inner);
             }
-            ExpressionKind::Call(call) => self.call(call),
+            ExpressionKind::Call(call) => self.visit_call(call),
             ExpressionKind::Operation(first, rest) => {
                 self.visit(first);
-                self.all(rest.iter().map(|(_, operand)| operand));
+                self.visit_all(rest.iter().map(|(_, operand)| operand));
             }
             ExpressionKind::Conditional(choice) => {
-                self.all([&choice.condition, &choice.then, &choice.otherwise])
+                self.visit_all([&choice.condition, &choice.then, &choice.otherwise])
             }
-            ExpressionKind::For(each) | ExpressionKind::Repetition(each) => self.each(each),
-            ExpressionKind::JsonString(string) => self.all(string.template().ok()),
+            ExpressionKind::For(each) | ExpressionKind::Repetition(each) => self.visit_for(each),
+            ExpressionKind::JsonString(string) => self.visit_all(string.template().ok()),
         });
     }
 
-    fn all(&mut self, expressions: impl IntoIterator<Item = &'e Expression>) {
+    fn visit_all(&mut self, expressions: impl IntoIterator<Item = &'e Expression>) {
         expressions
             .into_iter()
             .for_each(|expression| self.visit(expression));
     }
 
-    fn call(&mut self, call: &'e Call) {
+    fn visit_call(&mut self, call: &'e Call) {
         self.calls.push(call);
         let ("convert" | "core::convert", [value, ty]) = (&*call.name, call.arguments.as_slice())
         else {
-            return self.all(&call.arguments);
+            return self.visit_all(&call.arguments);
         };
         self.visit(value);
         let outer = self.bound.len();
@@ -238,23 +238,23 @@ impl<'e> Uses<'e> {
         self.bound.truncate(outer);
     }
 
-    fn variable(&mut self, name: &'e str, span: Span, steps: &'e [Step]) {
+    fn visit_variable(&mut self, name: &'e str, span: Span, steps: &'e [Step]) {
         if !self.bound.contains(&name) {
             self.references.push(Reference::new(name, span, steps));
         }
     }
 
-    fn steps(&mut self, steps: &'e [Step]) {
+    fn visit_steps(&mut self, steps: &'e [Step]) {
         for step in steps {
             match &step.kind {
                 StepKind::Attribute(_) => {}
                 StepKind::Index(index) => self.visit(index),
-                StepKind::Splat(steps) => self.steps(steps),
+                StepKind::Splat(steps) => self.visit_steps(steps),
             }
         }
     }
 
-    fn each(&mut self, each: &'e For) {
+    fn visit_for(&mut self, each: &'e For) {
         self.visit(&each.collection);
         let outer = self.bound.len();
         self.bound.extend(
@@ -263,7 +263,7 @@ impl<'e> Uses<'e> {
                 .into_iter()
                 .chain([&*each.value_name]),
         );
-        self.all(each.key.iter().chain([&each.value]).chain(&each.condition));
+        self.visit_all(each.key.iter().chain([&each.value]).chain(&each.condition));
         self.bound.truncate(outer);
     }
 }

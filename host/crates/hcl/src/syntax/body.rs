@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, Span};
 
-use super::json::Node;
+use super::json::JsonNode;
 use super::parser::{Parsed, Parser, syntax_error};
 use super::{Expression, ExpressionKind, json_body};
 use crate::value::Name;
@@ -14,13 +14,13 @@ use crate::value::Name;
 #[derive(Clone, Debug)]
 pub struct Body {
     pub span: Span,
-    pub(super) form: Form,
+    pub(super) form: BodySyntax,
 }
 
 #[derive(Clone, Debug)]
-pub(super) enum Form {
+pub(super) enum BodySyntax {
     Native(Arc<Content>),
-    Json(Node),
+    Json(JsonNode),
 }
 
 /// What is in a body, in the order of the source.
@@ -61,8 +61,8 @@ impl Body {
         labels: impl Fn(&str) -> Option<usize>,
     ) -> Result<Arc<Content>, Diagnostic> {
         let content = match &self.form {
-            Form::Native(content) => content,
-            Form::Json(node) => return json_body::content(node, &labels).map(Arc::new),
+            BodySyntax::Native(content) => content,
+            BodySyntax::Json(node) => return json_body::content(node, &labels).map(Arc::new),
         };
         for Block {
             kind,
@@ -123,7 +123,7 @@ impl Parser<'_> {
     fn body(&self, start: usize, content: Content) -> Body {
         Body {
             span: self.span_from(start),
-            form: Form::Native(content.into()),
+            form: BodySyntax::Native(content.into()),
         }
     }
 

@@ -37,7 +37,7 @@ pub(super) struct Iteration {
 }
 
 impl Iteration {
-    pub(super) fn giving(self, value: Expression) -> For {
+    pub(super) fn into_for(self, value: Expression) -> For {
         For {
             key_name: self.key_name,
             value_name: self.value_name,
@@ -296,7 +296,7 @@ impl Parser<'_> {
                 key,
                 groups,
                 condition,
-                ..iteration.giving(value)
+                ..iteration.into_for(value)
             }
             .into(),
         ))

@@ -6,24 +6,24 @@ use std::sync::{Arc, OnceLock};
 use pravo_diag::{Diagnostic, Span, codes};
 
 use super::Expression;
-use super::parser::{Origin, Parsed, syntax_error, too_deep};
+use super::parser::{Parsed, TextOrigin, syntax_error, too_deep};
 use crate::limits::{SYNTAX_DEPTH, with_stack};
 use crate::number::Number;
 use crate::types::Type;
 use crate::value::Value;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Node {
-    pub(crate) kind: NodeKind,
+pub(crate) struct JsonNode {
+    pub(crate) kind: JsonNodeKind,
     pub(crate) span: Span,
 }
 
 #[derive(Clone, Debug)]
-pub(crate) enum NodeKind {
+pub(crate) enum JsonNodeKind {
     /// A number, a bool or null.
     Scalar(Value),
     String(Arc<str>),
-    Array(Arc<[Node]>),
+    Array(Arc<[JsonNode]>),
     Object(Arc<[Property]>),
 }
 
@@ -31,19 +31,19 @@ pub(crate) enum NodeKind {
 pub(crate) struct Property {
     pub(crate) key: Arc<str>,
     pub(crate) key_span: Span,
-    pub(crate) value: Node,
+    pub(crate) value: JsonNode,
     /// The value as an argument, which all instances of a block share.
     pub(super) expression: OnceLock<Arc<Expression>>,
 }
 
-pub(crate) fn parse(text: &str, origin: Origin) -> Parsed<Node> {
+pub(crate) fn parse(text: &str, origin: TextOrigin) -> Parsed<JsonNode> {
     parse_until(text, origin, &[])
 }
 
 /// Ignores what follows the value, if that starts with one of `ends`.
-pub(crate) fn parse_until(text: &str, origin: Origin, ends: &[char]) -> Parsed<Node> {
+pub(crate) fn parse_until(text: &str, origin: TextOrigin, ends: &[char]) -> Parsed<JsonNode> {
     origin.check_size(text)?;
-    let mut reader = Reader {
+    let mut reader = JsonReader {
         text,
         at: 0,
         origin,
@@ -56,13 +56,13 @@ pub(crate) fn parse_until(text: &str, origin: Origin, ends: &[char]) -> Parsed<N
     }
 }
 
-struct Reader<'t> {
+struct JsonReader<'t> {
     text: &'t str,
     at: usize,
-    origin: Origin,
+    origin: TextOrigin,
 }
 
-impl<'t> Reader<'t> {
+impl<'t> JsonReader<'t> {
     fn rest(&self) -> &'t str {
         self.text.get(self.at..).unwrap_or_default()
     }
@@ -98,21 +98,21 @@ impl<'t> Reader<'t> {
         syntax_error(self.here(), format!("expected {what}{found}"))
     }
 
-    fn node(&mut self, depth: usize) -> Parsed<Node> {
+    fn node(&mut self, depth: usize) -> Parsed<JsonNode> {
         self.peek();
         let start = self.at;
         let kind = if depth > SYNTAX_DEPTH {
             return Err(too_deep(self.here()));
         } else if self.take("[") {
-            NodeKind::Array(self.separated("]", |reader| reader.node(depth + 1))?)
+            JsonNodeKind::Array(self.separated("]", |reader| reader.node(depth + 1))?)
         } else if self.take("{") {
-            NodeKind::Object(self.separated("}", |reader| reader.property(depth + 1))?)
+            JsonNodeKind::Object(self.separated("}", |reader| reader.property(depth + 1))?)
         } else if self.take("\"") {
-            NodeKind::String(self.string()?)
+            JsonNodeKind::String(self.string()?)
         } else {
-            NodeKind::Scalar(self.scalar()?)
+            JsonNodeKind::Scalar(self.scalar()?)
         };
-        Ok(Node {
+        Ok(JsonNode {
             kind,
             span: self.origin.span(start, self.at),
         })

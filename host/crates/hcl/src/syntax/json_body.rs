@@ -4,9 +4,9 @@ use std::sync::{Arc, OnceLock};
 
 use pravo_diag::{FileId, Span};
 
-use super::body::Form;
-use super::json::{self, Node, NodeKind, Property};
-use super::parser::{Origin, Parsed, Parser, syntax_error};
+use super::body::BodySyntax;
+use super::json::{self, JsonNode, JsonNodeKind, Property};
+use super::parser::{Parsed, Parser, TextOrigin, syntax_error};
 use super::{Attribute, Block, Body, Content, Expression, ExpressionKind, Item, Label};
 use crate::limits::with_stack;
 use crate::value::normalized;
@@ -16,7 +16,7 @@ use crate::value::normalized;
 #[derive(Debug)]
 pub struct JsonString {
     text: Arc<str>,
-    origin: Origin,
+    origin: TextOrigin,
     template: OnceLock<Parsed<Expression>>,
     expression: OnceLock<Parsed<Expression>>,
 }
@@ -43,17 +43,17 @@ impl JsonString {
 }
 
 pub(super) fn file(file: FileId, text: &str) -> Parsed<Body> {
-    body(&json::parse(text, Origin::File(file))?)
+    body(&json::parse(text, TextOrigin::File(file))?)
 }
 
-fn body(node: &Node) -> Parsed<Body> {
+fn body(node: &JsonNode) -> Parsed<Body> {
     properties(node).map(|_| Body {
         span: node.span,
-        form: Form::Json(node.clone()),
+        form: BodySyntax::Json(node.clone()),
     })
 }
 
-pub(super) fn content(node: &Node, labels: &dyn Fn(&str) -> Option<usize>) -> Parsed<Content> {
+pub(super) fn content(node: &JsonNode, labels: &dyn Fn(&str) -> Option<usize>) -> Parsed<Content> {
     let mut content = Content::default();
     for property in properties(node)?
         .into_iter()
@@ -86,13 +86,13 @@ fn label(property: &Property) -> Label {
     }
 }
 
-fn is_null(node: &Node) -> bool {
-    matches!(&node.kind, NodeKind::Scalar(value) if value.is_null())
+fn is_null(node: &JsonNode) -> bool {
+    matches!(&node.kind, JsonNodeKind::Scalar(value) if value.is_null())
 }
 
 /// The elements of an array, or anything else by itself.
-fn alternatives(node: &Node) -> &[Node] {
-    if let NodeKind::Array(elements) = &node.kind {
+fn alternatives(node: &JsonNode) -> &[JsonNode] {
+    if let JsonNodeKind::Array(elements) = &node.kind {
         elements
     } else {
         std::slice::from_ref(node)
@@ -100,10 +100,10 @@ fn alternatives(node: &Node) -> &[Node] {
 }
 
 /// The properties of an object, or of all the objects in an array.
-fn properties(node: &Node) -> Parsed<Vec<&Property>> {
+fn properties(node: &JsonNode) -> Parsed<Vec<&Property>> {
     let mut all = Vec::new();
     for object in alternatives(node) {
-        let NodeKind::Object(properties) = &object.kind else {
+        let JsonNodeKind::Object(properties) = &object.kind else {
             return Err(syntax_error(object.span, "expected an object"));
         };
         all.extend(properties.iter());
@@ -117,7 +117,7 @@ fn blocks(
     kind: &Label,
     labels: &[Label],
     count: usize,
-    node: &Node,
+    node: &JsonNode,
     found: &mut Vec<Block>,
 ) -> Parsed<()> {
     if labels.len() == count {
@@ -154,18 +154,18 @@ fn blocks(
     })
 }
 
-fn expression(node: &Node) -> Expression {
+fn expression(node: &JsonNode) -> Expression {
     let item = |property: &Property| Item {
         key: string(&property.key, property.key_span),
         value: expression(&property.value),
     };
     let kind = with_stack(|| match &node.kind {
-        NodeKind::Scalar(value) => ExpressionKind::Literal(value.clone()),
-        NodeKind::String(text) => string(text, node.span).kind,
-        NodeKind::Array(elements) => {
+        JsonNodeKind::Scalar(value) => ExpressionKind::Literal(value.clone()),
+        JsonNodeKind::String(text) => string(text, node.span).kind,
+        JsonNodeKind::Array(elements) => {
             ExpressionKind::Tuple(elements.iter().map(expression).collect())
         }
-        NodeKind::Object(properties) => {
+        JsonNodeKind::Object(properties) => {
             ExpressionKind::JsonObject(properties.iter().map(item).collect())
         }
     });
@@ -176,9 +176,9 @@ fn string(text: &Arc<str>, span: Span) -> Expression {
     // Every escape is longer than what it stands for.
     let has_escapes = text.len() + 2 < (span.end - span.start) as usize;
     let origin = if has_escapes {
-        Origin::Derived(span)
+        TextOrigin::Derived(span)
     } else {
-        Origin::Verbatim(Span {
+        TextOrigin::Verbatim(Span {
             start: span.start + 1,
             ..span
         })

@@ -18,13 +18,13 @@ mod tree;
 
 use pravo_diag::{Diagnostic, FileId};
 
+pub(crate) use analysis::ExpressionUses;
 pub use analysis::Reference;
-pub(crate) use analysis::Uses;
 pub use body::{Attribute, Block, Body, Content, Label};
 pub(crate) use expression::number_length;
 pub use json_body::JsonString;
 pub use parser::is_identifier;
-pub(crate) use parser::{Origin, Parser, leading_identifier};
+pub(crate) use parser::{Parser, TextOrigin, leading_identifier};
 #[doc(hidden)]
 pub use tree::Site;
 pub use tree::{
@@ -33,7 +33,7 @@ pub use tree::{
 
 /// Parses a `.tf` or `.tfvars` file.
 pub fn parse(file: FileId, text: &str) -> Result<Body, Diagnostic> {
-    let mut parser = Parser::new(text, Origin::File(file))?;
+    let mut parser = Parser::new(text, TextOrigin::File(file))?;
     // A comment in the first line would hide the whole file, and a plan would destroy all that it
     // declares.
     let trimmed = text.trim_end();
@@ -44,7 +44,7 @@ pub fn parse(file: FileId, text: &str) -> Result<Body, Diagnostic> {
             "hcl.syntax",
             "the lines of this file end with a carriage return alone",
         )
-        .at(Origin::File(file).span(at, at + 1), "");
+        .at(TextOrigin::File(file).span(at, at + 1), "");
         return Err(error.with_help("save it with LF or CRLF line ends"));
     }
     parser.file()
@@ -57,10 +57,10 @@ pub fn parse_json(file: FileId, text: &str) -> Result<Body, Diagnostic> {
 
 /// Parses a text that is one expression, such as the value of a variable on the command line.
 pub fn parse_expression(file: FileId, text: &str) -> Result<Expression, Diagnostic> {
-    Parser::new(text, Origin::File(file))?.whole_expression()
+    Parser::new(text, TextOrigin::File(file))?.whole_expression()
 }
 
 /// Parses a text that is one template.
 pub fn parse_template(file: FileId, text: &str) -> Result<Expression, Diagnostic> {
-    Parser::new(text, Origin::File(file))?.whole_template()
+    Parser::new(text, TextOrigin::File(file))?.whole_template()
 }

@@ -13,7 +13,7 @@ pub(super) type Parsed<T> = Result<T, Diagnostic>;
 
 /// Where a text comes from.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Origin {
+pub(crate) enum TextOrigin {
     File(FileId),
     /// It stands in a file as it is, from this span's start.
     Verbatim(Span),
@@ -21,7 +21,7 @@ pub(crate) enum Origin {
     Derived(Span),
 }
 
-impl Origin {
+impl TextOrigin {
     pub(super) fn span(self, start: usize, end: usize) -> Span {
         match self {
             Self::File(file) => Span::new(file, start as u32, end as u32),
@@ -74,7 +74,7 @@ pub fn is_identifier(text: &str) -> bool {
 
 pub(crate) struct Parser<'t> {
     text: &'t str,
-    origin: Origin,
+    origin: TextOrigin,
     pub(super) at: usize,
     /// The end of the last thing that was not a space or a comment.
     end: usize,
@@ -85,7 +85,7 @@ pub(crate) struct Parser<'t> {
 }
 
 impl<'t> Parser<'t> {
-    pub(crate) fn new(text: &'t str, origin: Origin) -> Parsed<Self> {
+    pub(crate) fn new(text: &'t str, origin: TextOrigin) -> Parsed<Self> {
         origin.check_size(text)?;
         let at = text.len() - text.strip_prefix('\u{feff}').unwrap_or(text).len();
         Ok(Self {

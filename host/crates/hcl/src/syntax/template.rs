@@ -13,13 +13,13 @@ use crate::value::Value;
 
 /// What ends a template.
 #[derive(Clone, Copy, PartialEq)]
-enum End<'t> {
+enum TemplateEnd<'t> {
     Quote,
     Marker(&'t str),
     Text,
 }
 
-enum Piece {
+enum TemplatePiece {
     /// Outside quotes, this is at most one line, which is how far `~` reaches.
     Text(String),
     Interpolation(Expression),
@@ -30,17 +30,17 @@ enum Piece {
     EndFor,
 }
 
-type Pieces = Vec<(Piece, Span)>;
+type Pieces = Vec<(TemplatePiece, Span)>;
 
 impl Parser<'_> {
     pub(crate) fn whole_template(&mut self) -> Parsed<Expression> {
-        let kind = assemble(self.pieces(0, End::Text)?)?;
+        let kind = assemble(self.pieces(0, TemplateEnd::Text)?)?;
         Ok(self.finish(0, kind))
     }
 
     /// What follows the opening quote.
     pub(super) fn quoted(&mut self, start: usize) -> Parsed<ExpressionKind> {
-        assemble(self.pieces(start, End::Quote)?)
+        assemble(self.pieces(start, TemplateEnd::Quote)?)
     }
 
     /// What follows `<<`.
@@ -54,14 +54,14 @@ impl Parser<'_> {
             _ => return Err(self.expected("a name and a line break after `<<`")),
         };
         self.advance(line_break);
-        let mut pieces = self.pieces(start, End::Marker(marker))?;
+        let mut pieces = self.pieces(start, TemplateEnd::Marker(marker))?;
         if is_indented {
             unindent(&mut pieces);
         }
         assemble(pieces)
     }
 
-    fn pieces(&mut self, opening: usize, end: End<'_>) -> Parsed<Pieces> {
+    fn pieces(&mut self, opening: usize, end: TemplateEnd<'_>) -> Parsed<Pieces> {
         let opening = self.span_from(opening);
         let mut pieces = Pieces::new();
         let mut strips = false;
@@ -70,7 +70,7 @@ impl Parser<'_> {
         while !self.take_end(end, starts_line, opening)? {
             let start = self.at;
             let piece = if starts_sequence(self.rest()) {
-                if let (Some("~"), Some((Piece::Text(text), _))) =
+                if let (Some("~"), Some((TemplatePiece::Text(text), _))) =
                     (self.rest().get(2..3), pieces.last_mut())
                 {
                     text.truncate(text.trim_end().len());
@@ -83,15 +83,15 @@ impl Parser<'_> {
             } else {
                 let text = self.text(end)?;
                 starts_line = text.ends_with('\n');
-                Piece::Text(if std::mem::take(&mut strips) {
+                TemplatePiece::Text(if std::mem::take(&mut strips) {
                     text.trim_start().to_owned()
                 } else {
                     text
                 })
             };
             match piece {
-                Piece::If(_) | Piece::For(_) => depth += 1,
-                Piece::EndIf | Piece::EndFor => depth = depth.saturating_sub(1),
+                TemplatePiece::If(_) | TemplatePiece::For(_) => depth += 1,
+                TemplatePiece::EndIf | TemplatePiece::EndFor => depth = depth.saturating_sub(1),
                 _ => {}
             }
             pieces.push((piece, self.span_from(start)));
@@ -99,22 +99,22 @@ impl Parser<'_> {
         Ok(pieces)
     }
 
-    fn take_end(&mut self, end: End<'_>, starts_line: bool, opening: Span) -> Parsed<bool> {
+    fn take_end(&mut self, end: TemplateEnd<'_>, starts_line: bool, opening: Span) -> Parsed<bool> {
         let rest = self.rest();
         let length = match end {
-            End::Text => rest.is_empty().then_some(0),
-            End::Quote if rest.is_empty() || rest.starts_with(['\r', '\n']) => {
+            TemplateEnd::Text => rest.is_empty().then_some(0),
+            TemplateEnd::Quote if rest.is_empty() || rest.starts_with(['\r', '\n']) => {
                 return Err(
                     syntax_error(opening, "this string is not closed on its line")
                         .with_help("write `\\n`, or use a heredoc"),
                 );
             }
-            End::Quote => rest.starts_with('"').then_some(1),
-            End::Marker(marker) if rest.is_empty() => {
+            TemplateEnd::Quote => rest.starts_with('"').then_some(1),
+            TemplateEnd::Marker(marker) if rest.is_empty() => {
                 return Err(syntax_error(opening, "this heredoc is not closed")
                     .with_help(format!("it ends at a whole line with only `{marker}`")));
             }
-            End::Marker(marker) if starts_line => {
+            TemplateEnd::Marker(marker) if starts_line => {
                 let is_blank = |c: char| c != '\n' && c.is_whitespace();
                 let after = rest
                     .trim_start_matches(is_blank)
@@ -124,7 +124,7 @@ impl Parser<'_> {
                     .filter(|after| after.starts_with('\n'))
                     .map(|after| rest.len() - after.len())
             }
-            End::Marker(_) => None,
+            TemplateEnd::Marker(_) => None,
         };
         if let Some(length) = length {
             self.advance(length);
@@ -133,12 +133,12 @@ impl Parser<'_> {
     }
 
     /// Reads up to the next sequence, or to the end of the line or the string.
-    fn text(&mut self, end: End<'_>) -> Parsed<String> {
+    fn text(&mut self, end: TemplateEnd<'_>) -> Parsed<String> {
         let mut text = String::new();
         while let Some(c) = self.rest().chars().next() {
             match c {
-                '"' | '\r' | '\n' if end == End::Quote => break,
-                '\\' if end == End::Quote => text.push(self.escape()?),
+                '"' | '\r' | '\n' if end == TemplateEnd::Quote => break,
+                '\\' if end == TemplateEnd::Quote => text.push(self.escape()?),
                 '$' | '%' if starts_sequence(self.rest()) => break,
                 '$' | '%' if self.rest().starts_with("$${") || self.rest().starts_with("%%{") => {
                     text.extend([c, '{']);
@@ -185,12 +185,12 @@ impl Parser<'_> {
     }
 
     /// Reads `${…}` or `%{…}`, and says whether it ends with `~`.
-    fn sequence(&mut self) -> Parsed<(Piece, bool)> {
+    fn sequence(&mut self) -> Parsed<(TemplatePiece, bool)> {
         let is_interpolation = self.rest().starts_with('$');
         self.advance(2);
         self.advance(self.rest().starts_with('~').into());
         let piece = if is_interpolation {
-            Piece::Interpolation(self.expression()?)
+            TemplatePiece::Interpolation(self.expression()?)
         } else {
             self.directive()?
         };
@@ -201,14 +201,14 @@ impl Parser<'_> {
         Ok((piece, strips))
     }
 
-    fn directive(&mut self) -> Parsed<Piece> {
+    fn directive(&mut self) -> Parsed<TemplatePiece> {
         let start = self.start();
         Ok(match &*self.identifier("`if` or `for`")? {
-            "if" => Piece::If(self.expression()?),
-            "else" => Piece::Else,
-            "endif" => Piece::EndIf,
-            "for" => Piece::For(self.iteration()?),
-            "endfor" => Piece::EndFor,
+            "if" => TemplatePiece::If(self.expression()?),
+            "else" => TemplatePiece::Else,
+            "endif" => TemplatePiece::EndIf,
+            "for" => TemplatePiece::For(self.iteration()?),
+            "endfor" => TemplatePiece::EndFor,
             _ => {
                 return Err(syntax_error(
                     self.span_from(start),
@@ -230,7 +230,7 @@ fn unindent(pieces: &mut Pieces) {
     let mut least = usize::MAX;
     let mut starts_line = true;
     for (piece, _) in pieces {
-        let Piece::Text(text) = piece else {
+        let TemplatePiece::Text(text) = piece else {
             if starts_line {
                 least = 0;
             }
@@ -250,8 +250,8 @@ fn unindent(pieces: &mut Pieces) {
 }
 
 fn assemble(mut pieces: Pieces) -> Parsed<ExpressionKind> {
-    if matches!(pieces.as_slice(), [(Piece::Interpolation(_), _)])
-        && let Some((Piece::Interpolation(inner), _)) = pieces.pop()
+    if matches!(pieces.as_slice(), [(TemplatePiece::Interpolation(_), _)])
+        && let Some((TemplatePiece::Interpolation(inner), _)) = pieces.pop()
     {
         return Ok(ExpressionKind::Interpolation(inner.into()));
     }
@@ -264,10 +264,10 @@ fn assemble(mut pieces: Pieces) -> Parsed<ExpressionKind> {
     }
 }
 
-type Remaining = std::iter::Peekable<std::vec::IntoIter<(Piece, Span)>>;
+type RemainingPieces = std::iter::Peekable<std::vec::IntoIter<(TemplatePiece, Span)>>;
 
 /// Reads up to a piece that ends a directive, and returns that too.
-fn nest(pieces: &mut Remaining) -> Parsed<(ExpressionKind, Option<(Piece, Span)>)> {
+fn nest(pieces: &mut RemainingPieces) -> Parsed<(ExpressionKind, Option<(TemplatePiece, Span)>)> {
     let mut parts = Vec::new();
     let mut is_plain = true;
     let closing = loop {
@@ -276,25 +276,25 @@ fn nest(pieces: &mut Remaining) -> Parsed<(ExpressionKind, Option<(Piece, Span)>
         };
         is_plain &= !matches!(
             piece,
-            Piece::Interpolation(_) | Piece::If(_) | Piece::For(_)
+            TemplatePiece::Interpolation(_) | TemplatePiece::If(_) | TemplatePiece::For(_)
         );
         parts.push(match piece {
-            Piece::Text(mut text) => {
-                while let Some((Piece::Text(more), end)) =
-                    pieces.next_if(|(next, _)| matches!(next, Piece::Text(_)))
+            TemplatePiece::Text(mut text) => {
+                while let Some((TemplatePiece::Text(more), end)) =
+                    pieces.next_if(|(next, _)| matches!(next, TemplatePiece::Text(_)))
                 {
                     text.push_str(&more);
                     span = span.to(end);
                 }
                 Expression::new(ExpressionKind::Literal(Value::string(text)), span)
             }
-            Piece::Interpolation(inner) => inner,
-            Piece::If(condition) => choice(condition, span, pieces)?,
-            Piece::For(iteration) => match branch(span, pieces)? {
-                (body, Piece::EndFor) => {
+            TemplatePiece::Interpolation(inner) => inner,
+            TemplatePiece::If(condition) => if_directive(condition, span, pieces)?,
+            TemplatePiece::For(iteration) => match branch(span, pieces)? {
+                (body, TemplatePiece::EndFor) => {
                     let span = body.span;
                     Expression::new(
-                        ExpressionKind::Repetition(iteration.giving(body).into()),
+                        ExpressionKind::Repetition(iteration.into_for(body).into()),
                         span,
                     )
                 }
@@ -315,22 +315,26 @@ fn empty() -> ExpressionKind {
     ExpressionKind::Literal(Value::string(""))
 }
 
-fn branch(opening: Span, pieces: &mut Remaining) -> Parsed<(Expression, Piece)> {
+fn branch(opening: Span, pieces: &mut RemainingPieces) -> Parsed<(Expression, TemplatePiece)> {
     match with_stack(|| nest(pieces))? {
         (kind, Some((closing, end))) => Ok((Expression::new(kind, opening.to(end)), closing)),
         (_, None) => Err(syntax_error(opening, "this directive is not closed")),
     }
 }
 
-fn choice(condition: Expression, opening: Span, pieces: &mut Remaining) -> Parsed<Expression> {
+fn if_directive(
+    condition: Expression,
+    opening: Span,
+    pieces: &mut RemainingPieces,
+) -> Parsed<Expression> {
     let (then, closing) = branch(opening, pieces)?;
     let (otherwise, closing) = match closing {
-        Piece::Else => branch(opening, pieces)?,
+        TemplatePiece::Else => branch(opening, pieces)?,
         closing => (Expression::new(empty(), then.span), closing),
     };
     let span = otherwise.span;
     match closing {
-        Piece::EndIf => Ok(Expression::new(
+        TemplatePiece::EndIf => Ok(Expression::new(
             ExpressionKind::Conditional(
                 Conditional {
                     condition,

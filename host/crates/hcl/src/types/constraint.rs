@@ -15,12 +15,12 @@ use crate::value::{Data, Entries, Name, Refinement, Value};
 #[derive(Clone, Debug)]
 pub struct Constraint {
     ty: Type,
-    parts: Parts,
+    parts: ConstraintParts,
     site: Site,
 }
 
 #[derive(Clone, Debug)]
-enum Parts {
+enum ConstraintParts {
     None,
     Element(Box<Constraint>),
     Tuple(Vec<Constraint>),
@@ -50,7 +50,7 @@ impl From<Type> for Constraint {
     fn from(ty: Type) -> Self {
         Self {
             ty,
-            parts: Parts::None,
+            parts: ConstraintParts::None,
             site: Site::unique(),
         }
     }
@@ -60,10 +60,10 @@ impl Constraint {
     /// Whether any optional attribute has a default other than null.
     pub fn has_defaults(&self) -> bool {
         match &self.parts {
-            Parts::None => false,
-            Parts::Element(element) => element.has_defaults(),
-            Parts::Tuple(elements) => elements.iter().any(Self::has_defaults),
-            Parts::Object(fields) => fields.values().any(|field| {
+            ConstraintParts::None => false,
+            ConstraintParts::Element(element) => element.has_defaults(),
+            ConstraintParts::Tuple(elements) => elements.iter().any(Self::has_defaults),
+            ConstraintParts::Object(fields) => fields.values().any(|field| {
                 field
                     .default
                     .as_ref()
@@ -112,7 +112,7 @@ impl Constraint {
         let collection = |ty: fn(Type) -> Type| {
             Self::read(argument, evaluator).map(|element| Self {
                 ty: ty(element.ty.clone()),
-                parts: Parts::Element(element.into()),
+                parts: ConstraintParts::Element(element.into()),
                 site: Site::unique(),
             })
         };
@@ -127,7 +127,7 @@ impl Constraint {
                     .collect::<Parsed<_>>()?;
                 Ok(Self {
                     ty: Type::Tuple(elements.iter().map(|element| element.ty.clone()).collect()),
-                    parts: Parts::Tuple(elements),
+                    parts: ConstraintParts::Tuple(elements),
                     site: Site::unique(),
                 })
             }
@@ -158,7 +158,7 @@ impl Constraint {
                     .iter()
                     .map(|(name, field)| (name.clone(), field.constraint.ty.clone())),
             ),
-            parts: Parts::Object(fields),
+            parts: ConstraintParts::Object(fields),
             site: Site::unique(),
         })
     }
@@ -171,14 +171,14 @@ impl Constraint {
     /// The constraint for the elements of a list, set or map, or for one element of a tuple.
     pub fn element(&self, index: usize) -> Option<&Self> {
         match &self.parts {
-            Parts::Element(element) => Some(element),
-            Parts::Tuple(elements) => elements.get(index),
+            ConstraintParts::Element(element) => Some(element),
+            ConstraintParts::Tuple(elements) => elements.get(index),
             _ => None,
         }
     }
 
     pub fn fields(&self) -> Option<&BTreeMap<Name, Field>> {
-        if let Parts::Object(fields) = &self.parts {
+        if let ConstraintParts::Object(fields) = &self.parts {
             Some(fields)
         } else {
             None
@@ -189,7 +189,7 @@ impl Constraint {
         let budget = &evaluator.budget;
         let compute = || match (value.data(), &self.parts) {
             // Each attribute can be reused, even if the others differ.
-            (Data::Mapping(entries), Parts::Object(fields)) => {
+            (Data::Mapping(entries), ConstraintParts::Object(fields)) => {
                 budget.spend(1 + fields.len())?;
                 object_of(fields, |name, field| {
                     field.apply(entries.get(name), evaluator)
@@ -200,7 +200,7 @@ impl Constraint {
         };
         match self.parts {
             // A plain type is not written anywhere, so its site does not come up again.
-            Parts::None => compute(),
+            ConstraintParts::None => compute(),
             _ => evaluator.reusing(self.site, std::slice::from_ref(value), compute),
         }
     }
@@ -220,7 +220,7 @@ impl Constraint {
             )
         };
         let completed = match (value.data(), &self.parts) {
-            (_, Parts::None) => return Ok(value.clone()),
+            (_, ConstraintParts::None) => return Ok(value.clone()),
             _ if *value.ty() == self.ty && !self.ty.has_dynamic() && !self.has_defaults() => {
                 budget.spend(self.ty.size_and_depth().0)?;
                 return Ok(value.clone());
@@ -247,7 +247,7 @@ impl Constraint {
                     Some(_) => Value::tuple(elements),
                 }
             }
-            (Data::Mapping(entries), Parts::Object(fields)) => {
+            (Data::Mapping(entries), ConstraintParts::Object(fields)) => {
                 budget.spend(fields.len())?;
                 let attributes = fields.iter().filter_map(|(name, field)| {
                     Some(
@@ -258,7 +258,9 @@ impl Constraint {
                 });
                 Value::object(attributes.collect::<Result<Entries>>()?)
             }
-            (Data::Mapping(entries), Parts::Element(constraint)) if self.ty.is_mapping() => {
+            (Data::Mapping(entries), ConstraintParts::Element(constraint))
+                if self.ty.is_mapping() =>
+            {
                 match value.ty().element() {
                     Some(element) if entries.is_empty() => {
                         Value::map(constraint.complete_type(element, budget)?, Entries::new())
@@ -286,7 +288,7 @@ impl Constraint {
             )
         };
         Ok(match (ty, &self.parts) {
-            (_, Parts::Object(fields)) if ty.is_mapping() => {
+            (_, ConstraintParts::Object(fields)) if ty.is_mapping() => {
                 let mut attributes = Vec::new();
                 for (name, field) in fields {
                     // A map may lack an optional key, so its elements need not fit that attribute.

@@ -15,8 +15,8 @@ pub(crate) fn convert(value: &Value, target: &Type, budget: &Budget) -> Result<V
     }
     budget.spend(1)?;
     let converted = match (value.data(), target) {
-        (Data::Null, _) => Value::null(type_alone(value, target, budget)?),
-        (Data::Unknown(_), _) => unknown(value, target, budget)?,
+        (Data::Null, _) => Value::null(convert_type_only(value, target, budget)?),
+        (Data::Unknown(_), _) => convert_unknown(value, target, budget)?,
         (Data::Bool(value), Type::String) => Value::string(value.to_string()),
         (Data::Number(number), Type::String) => {
             budget.spend(number.digits())?;
@@ -40,7 +40,7 @@ pub(crate) fn convert(value: &Value, target: &Type, budget: &Budget) -> Result<V
             }
         },
         (Data::Sequence(_), Type::List(_)) if !value.has_known_length() => {
-            Value::unknown(type_alone(value, target, budget)?)
+            Value::unknown(convert_type_only(value, target, budget)?)
         }
         (Data::Sequence(elements), Type::List(element) | Type::Set(element)) => {
             let (element, elements) = to_elements(value, elements.iter(), element, target, budget)?;
@@ -103,14 +103,14 @@ fn mismatch(found: &Type, target: &Type) -> Failure {
 }
 
 /// The type of the result for a value that has no parts to convert.
-fn type_alone(value: &Value, target: &Type, budget: &Budget) -> Result<Type> {
+fn convert_type_only(value: &Value, target: &Type, budget: &Budget) -> Result<Type> {
     let ty =
         converted_type(value.ty(), target, budget).ok_or_else(|| mismatch(value.ty(), target))?;
     budget.spend(ty.size_and_depth().0)?;
     Ok(ty)
 }
 
-fn unknown(value: &Value, target: &Type, budget: &Budget) -> Result<Value> {
+fn convert_unknown(value: &Value, target: &Type, budget: &Budget) -> Result<Value> {
     let known = value.bounds();
     let (min_length, max_length) = match value.ty() {
         _ if target.element().is_none() => (0, None),
@@ -125,7 +125,7 @@ fn unknown(value: &Value, target: &Type, budget: &Budget) -> Result<Value> {
         min_length
     };
     Ok(Value::refined(
-        type_alone(value, target, budget)?,
+        convert_type_only(value, target, budget)?,
         Refinement {
             not_null: known.not_null,
             min_length,
@@ -166,7 +166,7 @@ fn to_elements<'v>(
 ) -> Result<(Type, Vec<Value>)> {
     if parts.len() == 0 {
         return Ok((
-            type_alone(whole, target, budget)?
+            convert_type_only(whole, target, budget)?
                 .element()
                 .unwrap_or(element)
                 .clone(),

@@ -28,7 +28,7 @@ pub struct Value {
     ty: Type,
     data: Data,
     marks: Marks,
-    summary: Summary,
+    summary: PartsSummary,
 }
 
 #[derive(Clone, Debug)]
@@ -47,14 +47,14 @@ pub enum Data {
 
 /// Facts about the parts of a value, kept so that nobody has to walk over it.
 #[derive(Clone, Copy, Default)]
-struct Summary {
+struct PartsSummary {
     size: u32,
     depth: u8,
     has_unknown: bool,
     inner_marks: Marks,
 }
 
-impl Summary {
+impl PartsSummary {
     fn of(ty: &Type, data: &Data) -> Self {
         let leaf = |(size, depth): (usize, usize)| Self {
             size: saturate(size),
@@ -109,7 +109,7 @@ pub fn normalized(text: &str) -> Name {
 impl Value {
     fn new(ty: Type, data: Data) -> Self {
         Self {
-            summary: Summary::of(&ty, &data),
+            summary: PartsSummary::of(&ty, &data),
             ty,
             data,
             marks: Marks::NONE,

@@ -15,7 +15,7 @@ impl Value {
     /// The elements must have the type `element`. Their marks move to the set.
     pub fn set(element: Type, elements: Vec<Self>) -> Self {
         let marks: Marks = elements.iter().map(Self::all_marks).collect();
-        let mut members: Vec<Member> = elements.iter().map(Member::new).collect();
+        let mut members: Vec<SetMember> = elements.iter().map(SetMember::new).collect();
         members.sort();
         members.dedup_by(|a, b| a == b && a.value.is_wholly_known());
         Self::new(
@@ -27,18 +27,18 @@ impl Value {
 
     /// A key that is the same for known values of one type if they are equal.
     pub(crate) fn identity(&self) -> impl Ord + use<> {
-        Member::new(self)
+        SetMember::new(self)
     }
 }
 
-struct Member {
+struct SetMember {
     value: Value,
     text: String,
     /// The text has ten digits of each number. These are all of them.
     digits: String,
 }
 
-impl Member {
+impl SetMember {
     fn new(value: &Value) -> Self {
         let mut member = Self {
             value: value.wholly_unmarked(),
@@ -99,7 +99,7 @@ impl Member {
     }
 }
 
-impl Ord for Member {
+impl Ord for SetMember {
     fn cmp(&self, other: &Self) -> Ordering {
         let rank = |member: &Self| (member.value.is_null(), !member.value.is_known());
         match (&self.value.data, &other.value.data) {
@@ -115,16 +115,16 @@ impl Ord for Member {
     }
 }
 
-impl PartialOrd for Member {
+impl PartialOrd for SetMember {
     fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
         Some(self.cmp(other))
     }
 }
 
-impl PartialEq for Member {
+impl PartialEq for SetMember {
     fn eq(&self, other: &Self) -> bool {
         self.cmp(other).is_eq()
     }
 }
 
-impl Eq for Member {}
+impl Eq for SetMember {}

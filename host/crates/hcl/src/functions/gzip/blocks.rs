@@ -2,7 +2,7 @@
 
 use std::iter::repeat_n;
 
-use super::codes::Code;
+use super::codes::HuffmanCode;
 use super::matches::{LONGEST, Piece};
 
 const END_OF_BLOCK: usize = 256;
@@ -12,12 +12,12 @@ const HEADER_ORDER: [usize; 19] = [
 ];
 
 /// A value and its number of bits.
-type Field = (usize, usize);
+type BitField = (usize, usize);
 
 #[derive(Clone, Copy)]
 struct Symbol {
     number: usize,
-    extra: Field,
+    extra: BitField,
 }
 
 impl Symbol {
@@ -53,7 +53,7 @@ impl Symbol {
         }
     }
 
-    fn fields(self, code: &Code) -> [Field; 2] {
+    fn fields(self, code: &HuffmanCode) -> [BitField; 2] {
         [
             (code.words[self.number], code.lengths[self.number]),
             self.extra,
@@ -71,29 +71,29 @@ fn count(symbols: impl Iterator<Item = Symbol>) -> Vec<usize> {
     if counts.is_empty() { vec![1] } else { counts }
 }
 
-struct Encoding {
-    header: Vec<Field>,
-    main: Code,
-    distances: Code,
+struct BlockEncoding {
+    header: Vec<BitField>,
+    main: HuffmanCode,
+    distances: HuffmanCode,
 }
 
-impl Encoding {
+impl BlockEncoding {
     fn fixed() -> Self {
         let runs = [(8, 144), (9, 112), (7, 24), (8, 8)];
         Self {
             header: vec![(0b010, 3)],
-            main: Code::with_lengths(
+            main: HuffmanCode::with_lengths(
                 runs.into_iter()
                     .flat_map(|(length, times)| repeat_n(length, times))
                     .collect(),
             ),
-            distances: Code::with_lengths(vec![5; 30]),
+            distances: HuffmanCode::with_lengths(vec![5; 30]),
         }
     }
 
-    fn dynamic(main: Code, distances: Code) -> Self {
+    fn dynamic(main: HuffmanCode, distances: HuffmanCode) -> Self {
         let runs = run_lengths(&[&main.lengths[..], &distances.lengths].concat());
-        let code = Code::optimal(&count(runs.iter().copied()), 7);
+        let code = HuffmanCode::optimal(&count(runs.iter().copied()), 7);
         let mut listed = Vec::from(
             HEADER_ORDER.map(|symbol| (code.lengths.get(symbol).copied().unwrap_or(0), 3)),
         );
@@ -138,14 +138,14 @@ fn run_lengths(lengths: &[usize]) -> Vec<Symbol> {
 }
 
 #[derive(Default)]
-pub(super) struct Bits {
+pub(super) struct BitWriter {
     bytes: Vec<u8>,
     /// What does not fill a byte yet.
-    pending: Field,
+    pending: BitField,
 }
 
-impl Bits {
-    fn write(&mut self, fields: impl IntoIterator<Item = Field>) {
+impl BitWriter {
+    fn write(&mut self, fields: impl IntoIterator<Item = BitField>) {
         let (bits, count) = &mut self.pending;
         for (value, width) in fields {
             *bits |= value << *count;
@@ -176,12 +176,15 @@ impl Bits {
             .sum();
         let main = count(main);
         let distances = count(distances);
-        let cost = |encoding: &Encoding| {
+        let cost = |encoding: &BlockEncoding| {
             let header: usize = encoding.header.iter().map(|(_, width)| width).sum();
             header + encoding.main.cost(&main) + encoding.distances.cost(&distances) + extra
         };
-        let dynamic = Encoding::dynamic(Code::optimal(&main, 15), Code::optimal(&distances, 15));
-        let best = std::cmp::min_by_key(Encoding::fixed(), dynamic, cost);
+        let dynamic = BlockEncoding::dynamic(
+            HuffmanCode::optimal(&main, 15),
+            HuffmanCode::optimal(&distances, 15),
+        );
+        let best = std::cmp::min_by_key(BlockEncoding::fixed(), dynamic, cost);
         if let Some(text) =
             text.filter(|text| text.len() <= 0xffff && (text.len() + 5) * 8 < cost(&best))
         {

@@ -1,14 +1,14 @@
 //! Huffman codes with a limit on their length.
 
 /// A canonical code. Both lists are indexed by symbol.
-pub(super) struct Code {
+pub(super) struct HuffmanCode {
     /// Zero for a symbol that does not occur.
     pub(super) lengths: Vec<usize>,
     /// With the first bit in the lowest place.
     pub(super) words: Vec<usize>,
 }
 
-impl Code {
+impl HuffmanCode {
     pub(super) fn with_lengths(lengths: Vec<usize>) -> Self {
         let mut symbols: Vec<usize> = (0..lengths.len())
             .filter(|symbol| lengths[*symbol] > 0)

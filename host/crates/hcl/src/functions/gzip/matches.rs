@@ -31,7 +31,7 @@ impl Piece {
 
 /// Passes on the pieces of each block, and its text if that may be stored uncompressed.
 pub(super) fn for_each_block(text: &[u8], mut emit: impl FnMut(&[Piece], Option<&[u8]>)) {
-    let finder = Finder::new(text);
+    let finder = MatchFinder::new(text);
     let mut pieces = Vec::new();
     let mut start = 0;
     let mut at = 0;
@@ -57,13 +57,13 @@ pub(super) fn for_each_block(text: &[u8], mut emit: impl FnMut(&[Piece], Option<
     }
 }
 
-struct Finder<'t> {
+struct MatchFinder<'t> {
     text: &'t [u8],
     /// For each position, the distance to the last one with the same hash, or zero.
     links: Vec<u16>,
 }
 
-impl<'t> Finder<'t> {
+impl<'t> MatchFinder<'t> {
     fn new(text: &'t [u8]) -> Self {
         // Positions count from one here, so that zero means none.
         let mut latest = vec![0_usize; 1 << HASH_BITS];

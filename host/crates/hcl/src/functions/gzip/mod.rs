@@ -19,31 +19,39 @@ use base64::engine::general_purpose::STANDARD;
 use flate2::write::DeflateEncoder;
 use flate2::{Compression, Crc};
 
-use self::blocks::Bits;
+use self::blocks::BitWriter;
 use super::arguments::Arguments;
-use super::signature::{Function, Kind, STRING, function};
+use super::signature::{Function, STRING, StaticType, function};
 use crate::failure::{Failure, Result};
 use crate::value::Value;
 
-pub(super) const FUNCTIONS: &[Function] =
-    &[function("base64gzip", &[STRING], Kind::String, compress)];
+pub(super) const FUNCTIONS: &[Function] = &[function(
+    "base64gzip",
+    &[STRING],
+    StaticType::String,
+    compress,
+)];
 
-fn compress(a: &Arguments<'_>) -> Result<Value> {
-    let text = a.text(0)?.as_bytes();
-    a.budget().spend(1000 + text.len())?;
+fn compress(args: &Arguments<'_>) -> Result<Value> {
+    let text = args.text(0)?.as_bytes();
+    args.budget().spend(1000 + text.len())?;
     let earlier =
         deflate_as_earlier(text).map_err(|error| Failure::unsupported(error.to_string()))?;
-    let own = a.corrected(framed(text, &earlier), framed(text, &deflate(text)));
+    let own = args.corrected(framed(text, &earlier), framed(text, &deflate(text)));
     // No state holds an ephemeral value.
-    if a.is_ephemeral {
+    if args.is_ephemeral {
         return Ok(Value::string(own));
     }
-    Ok(Value::string(a.host().archive(a.text(0)?, own, a.span)))
+    Ok(Value::string(args.host().archive(
+        args.text(0)?,
+        own,
+        args.span,
+    )))
 }
 
 /// The result ends with a flush, and lacks a last block.
 fn deflate(text: &[u8]) -> Vec<u8> {
-    let mut bits = Bits::default();
+    let mut bits = BitWriter::default();
     matches::for_each_block(text, |pieces, source| bits.block(pieces, source));
     bits.flush()
 }

@@ -3,7 +3,7 @@
 use std::collections::{HashMap, HashSet};
 
 use super::scalars;
-use super::tokens::Style;
+use super::tokens::ScalarStyle;
 use super::tokens::Token::{self, Sign};
 use crate::failure::Failure;
 use crate::functions::arguments::Arguments;
@@ -12,31 +12,31 @@ use crate::value::{Entries, Value};
 
 const STANDARD_TAGS: &str = "tag:yaml.org,2002:";
 
-pub(super) enum Error {
+pub(super) enum YamlError {
     /// The text is not in Terraform's dialect.
     Form(Failure),
     /// It has no value in Terraform's language.
     Meaning(Failure),
 }
 
-impl From<Failure> for Error {
+impl From<Failure> for YamlError {
     fn from(failure: Failure) -> Self {
         Self::Meaning(failure)
     }
 }
 
-type Result<T> = std::result::Result<T, Error>;
+type Result<T> = std::result::Result<T, YamlError>;
 
 fn malformed<T>(message: &str) -> Result<T> {
-    Err(Error::Form(Failure::new(message)))
+    Err(YamlError::Form(Failure::new(message)))
 }
 
 fn meaningless<T>(message: &str) -> Result<T> {
-    Err(Error::Meaning(Failure::new(message)))
+    Err(YamlError::Meaning(Failure::new(message)))
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum Place {
+enum NodePosition {
     /// The value in an indented mapping, where a sequence need not be indented further.
     BlockValue,
     /// The element of a sequence in brackets, which cannot be empty.
@@ -44,7 +44,7 @@ enum Place {
     Other,
 }
 
-struct Reader<'r> {
+struct DocumentReader<'r> {
     tokens: &'r [(Token<'r>, usize)],
     /// The line of the last token that was looked at.
     line: usize,
@@ -56,7 +56,7 @@ struct Reader<'r> {
 }
 
 pub(super) fn read(tokens: &[(Token<'_>, usize)], call: &Arguments<'_>) -> Result<Value> {
-    let mut reader = Reader {
+    let mut reader = DocumentReader {
         tokens,
         line: 1,
         handles: HashMap::from([("", ""), ("!!", STANDARD_TAGS)]),
@@ -67,13 +67,13 @@ pub(super) fn read(tokens: &[(Token<'_>, usize)], call: &Arguments<'_>) -> Resul
     reader.document().map_err(|error| {
         let line = format!("line {}", reader.line);
         match error {
-            Error::Form(failure) => Error::Form(failure.within(line)),
-            Error::Meaning(failure) => Error::Meaning(failure.within(line)),
+            YamlError::Form(failure) => YamlError::Form(failure.within(line)),
+            YamlError::Meaning(failure) => YamlError::Meaning(failure.within(line)),
         }
     })
 }
 
-impl<'r> Reader<'r> {
+impl<'r> DocumentReader<'r> {
     fn peek(&mut self) -> &'r Token<'r> {
         let Some((token, line)) = self.tokens.first() else {
             return &Token::End;
@@ -118,7 +118,7 @@ impl<'r> Reader<'r> {
         if !self.eat(&Token::DocumentStart) && !directives.is_empty() {
             return malformed("expected `---`");
         }
-        let value = self.node(Place::Other)?;
+        let value = self.node(NodePosition::Other)?;
         while self.eat(&Token::DocumentEnd) {}
         if self.eat(&Token::DocumentStart) {
             return meaningless("there is more than one YAML document");
@@ -147,7 +147,7 @@ impl<'r> Reader<'r> {
         }
     }
 
-    fn node(&mut self, place: Place) -> Result<Value> {
+    fn node(&mut self, place: NodePosition) -> Result<Value> {
         if let Token::Alias(name) = self.peek() {
             self.advance();
             return match self.anchors.get(name) {
@@ -159,7 +159,9 @@ impl<'r> Reader<'r> {
         self.call.budget().fit_depth(self.open.len())?;
         self.open.push(anchor);
         let value = match (self.peek(), tag.as_deref()) {
-            (Sign('-'), None | Some("seq")) if place == Place::BlockValue => self.elements()?,
+            (Sign('-'), None | Some("seq")) if place == NodePosition::BlockValue => {
+                self.elements()?
+            }
             (start @ (Token::Sequence | Sign('[')), None | Some("seq"))
             | (start @ (Token::Mapping | Sign('{')), None | Some("map")) => {
                 self.collection(start)?
@@ -167,7 +169,7 @@ impl<'r> Reader<'r> {
             (Token::Sequence | Token::Mapping | Sign('[' | '{'), _) => {
                 return meaningless("the value does not fit its tag");
             }
-            (Sign(_), None) if place == Place::FlowElement && anchor.is_none() => {
+            (Sign(_), None) if place == NodePosition::FlowElement && anchor.is_none() => {
                 return malformed("expected a value");
             }
             (_, tag) => self.scalar(tag)?,
@@ -185,8 +187,8 @@ impl<'r> Reader<'r> {
             return Ok(scalars::resolve("", false, tag)?);
         };
         self.advance();
-        let value = scalars::resolve(text, *style == Style::Quoted, tag)?;
-        if *style != Style::Block || tag.is_some() {
+        let value = scalars::resolve(text, *style == ScalarStyle::Quoted, tag)?;
+        if *style != ScalarStyle::Block || tag.is_some() {
             return Ok(value);
         }
         // Terraform reads a block like a plain scalar, and converts that back: `yes` is "true".
@@ -216,10 +218,14 @@ impl<'r> Reader<'r> {
                     if *self.peek() != Sign('?') {
                         return malformed("expected a key");
                     }
-                    self.entry(&mut entries, Place::BlockValue)?;
+                    self.entry(&mut entries, NodePosition::BlockValue)?;
                 }
             }
-            _ => _ = self.separated('}', |reader| reader.entry(&mut entries, Place::Other))?,
+            _ => {
+                _ = self.separated('}', |reader| {
+                    reader.entry(&mut entries, NodePosition::Other)
+                })?
+            }
         }
         Ok(Value::object(entries))
     }
@@ -227,7 +233,7 @@ impl<'r> Reader<'r> {
     fn elements(&mut self) -> Result<Value> {
         let mut elements = Vec::new();
         while self.eat(&Sign('-')) {
-            elements.push(self.node(Place::Other)?);
+            elements.push(self.node(NodePosition::Other)?);
         }
         Ok(Value::tuple(elements))
     }
@@ -249,15 +255,15 @@ impl<'r> Reader<'r> {
 
     fn flow_element(&mut self) -> Result<Value> {
         if *self.peek() != Sign('?') {
-            return self.node(Place::FlowElement);
+            return self.node(NodePosition::FlowElement);
         }
         let mut pair = Entries::new();
-        self.entry(&mut pair, Place::Other)?;
+        self.entry(&mut pair, NodePosition::Other)?;
         Ok(Value::object(pair))
     }
 
     /// A later entry replaces an earlier one, and so does one that `<<` merges in.
-    fn entry(&mut self, entries: &mut Entries, place: Place) -> Result<()> {
+    fn entry(&mut self, entries: &mut Entries, place: NodePosition) -> Result<()> {
         let may_have_value = self.eat(&Sign('?'));
         let (_, tag) = self.properties()?;
         if let Token::Alias(_) = self.peek() {

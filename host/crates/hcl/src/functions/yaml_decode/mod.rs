@@ -6,36 +6,36 @@ mod document;
 mod scalars;
 mod tokens;
 
-use self::document::Error;
+use self::document::YamlError;
 use super::arguments::Arguments;
-use super::signature::{Function, Kind, STRING, function};
+use super::signature::{Function, STRING, StaticType, function};
 use crate::failure::{Failure, Result};
 use crate::value::Value;
 
 pub(super) const FUNCTIONS: &[Function] =
-    &[function("yamldecode", &[STRING], Kind::Any, decode).nullable()];
+    &[function("yamldecode", &[STRING], StaticType::Any, decode).nullable()];
 
-fn decode(a: &Arguments<'_>) -> Result<Value> {
-    let text = a.text(0)?;
+fn decode(args: &Arguments<'_>) -> Result<Value> {
+    let text = args.text(0)?;
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    let result = tokens::tokens(text, a.budget())
-        .map_err(Error::Form)
-        .and_then(|tokens| document::read(&tokens, a));
+    let result = tokens::tokens(text, args.budget())
+        .map_err(YamlError::Form)
+        .and_then(|tokens| document::read(&tokens, args));
     result.map_err(|error| {
         match error {
             // Other versions of Terraform and of pravo may have made objects from such a text.
-            Error::Form(failure) if is_standard(a, text) => Failure::unsupported(format!(
+            YamlError::Form(failure) if is_standard(args, text) => Failure::unsupported(format!(
                 "{} (YAML 1.2 allows this, but Terraform does not)",
                 failure.message
             )),
-            Error::Form(failure) | Error::Meaning(failure) => failure,
+            YamlError::Form(failure) | YamlError::Meaning(failure) => failure,
         }
         .in_argument(0)
     })
 }
 
-fn is_standard(a: &Arguments<'_>, text: &str) -> bool {
-    !a.budget().is_stopped()
+fn is_standard(args: &Arguments<'_>, text: &str) -> bool {
+    !args.budget().is_stopped()
         && granit_parser::Parser::new_from_str(text)
-            .all(|event| event.is_ok() && a.budget().spend(4).is_ok())
+            .all(|event| event.is_ok() && args.budget().spend(4).is_ok())
 }

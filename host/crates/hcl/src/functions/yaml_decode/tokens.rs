@@ -20,7 +20,7 @@ pub(super) enum Token<'t> {
     Outdent,
     Scalar {
         text: String,
-        style: Style,
+        style: ScalarStyle,
     },
     Anchor(&'t str),
     Alias(&'t str),
@@ -35,14 +35,14 @@ pub(super) enum Token<'t> {
 }
 
 #[derive(PartialEq)]
-pub(super) enum Style {
+pub(super) enum ScalarStyle {
     Plain,
     Quoted,
     Block,
 }
 
 /// A node that is a key if a colon follows in its line.
-struct Candidate<'t> {
+struct KeyCandidate<'t> {
     start: Cursor<'t>,
     index: usize,
     /// It is not indented further than its block, so it cannot be a value.
@@ -55,8 +55,8 @@ struct Lexer<'t> {
     /// The columns of the open blocks.
     blocks: Vec<usize>,
     /// For each open bracket, the candidate outside it.
-    brackets: Vec<Option<Candidate<'t>>>,
-    candidate: Option<Candidate<'t>>,
+    brackets: Vec<Option<KeyCandidate<'t>>>,
+    candidate: Option<KeyCandidate<'t>>,
     /// Whether a key or an element can start here.
     is_at_entry: bool,
 }
@@ -171,7 +171,7 @@ impl<'t> Lexer<'t> {
                 self.is_at_entry = true;
                 return Ok(Token::Scalar {
                     text: self.cursor.block(self.margin())?,
-                    style: Style::Block,
+                    style: ScalarStyle::Block,
                 });
             }
             '|' | '>' | '%' | '@' | '`' | '\t' => {
@@ -186,7 +186,7 @@ impl<'t> Lexer<'t> {
     /// Adds what a `-`, `?` or `:` implies.
     fn entry(&mut self, sign: char) -> Result<()> {
         let here = self.cursor;
-        let is_key = |key: &mut Candidate<'_>| {
+        let is_key = |key: &mut KeyCandidate<'_>| {
             sign == ':'
                 && key.start.line == here.line
                 && here.column <= key.start.column + LONGEST_KEY
@@ -215,7 +215,7 @@ impl<'t> Lexer<'t> {
     fn node(&mut self, first: char) -> Result<Token<'t>> {
         if std::mem::take(&mut self.is_at_entry) {
             self.drop_candidate()?;
-            self.candidate = Some(Candidate {
+            self.candidate = Some(KeyCandidate {
                 start: self.cursor,
                 index: self.tokens.len(),
                 must_be_key: !self.in_flow() && self.cursor.column < self.margin(),
@@ -233,14 +233,14 @@ impl<'t> Lexer<'t> {
             '!' => self.tag()?,
             '"' | '\'' => Token::Scalar {
                 text: self.cursor.quoted()?,
-                style: Style::Quoted,
+                style: ScalarStyle::Quoted,
             },
             _ => {
                 let (text, ends_line) = self.cursor.plain(self.margin(), self.in_flow())?;
                 self.is_at_entry = ends_line;
                 Token::Scalar {
                     text,
-                    style: Style::Plain,
+                    style: ScalarStyle::Plain,
                 }
             }
         })
