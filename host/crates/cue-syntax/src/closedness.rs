@@ -1,4 +1,5 @@
-//! The syntax that only opens or closes a value, which code that looks for fields has to see through.
+//! The syntax that only opens or closes a value, which code that looks for fields has to see
+//! through.
 
 use crate::ast::{Call, Expression, PostfixOperator};
 
@@ -27,7 +28,8 @@ impl Expression {
 }
 
 impl Call {
-    /// Whether it calls `__closeAll` or `__reclose`. These names are reserved, so nothing hides them.
+    /// Whether this is a call of `__closeAll` or `__reclose`. These names are reserved, so nothing
+    /// can shadow them.
     #[doc(hidden)]
     pub fn restores_closedness(&self) -> bool {
         let Expression::Identifier(function) = &self.function else {

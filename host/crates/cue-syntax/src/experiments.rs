@@ -143,6 +143,7 @@ impl Experiments {
                 ),
                 _ => return Err(ExperimentError::Unknown(name.to_owned())),
             };
+
             if version < preview {
                 return Err(ExperimentError::TooNew {
                     name: name.to_owned(),

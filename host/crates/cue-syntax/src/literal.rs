@@ -120,6 +120,7 @@ pub fn number(literal: &str) -> Result<Number, LiteralError> {
     if let Some(value) = small(literal) {
         return Ok(Number::Integer(value.into()));
     }
+
     let invalid = || LiteralError::Number(literal.to_owned());
     let (negative, digits) = match literal.as_bytes() {
         [b'-', ..] => (true, literal.get(1..).unwrap_or("")),
@@ -138,6 +139,8 @@ pub fn number(literal: &str) -> Result<Number, LiteralError> {
             return Ok(Number::Integer(if negative { -value } else { value }));
         }
     }
+
+    // Split a decimal number into its parts.
     let (mantissa, multiplier) = split_multiplier(digits);
     let (mantissa, exponent) = match mantissa.split_once(['e', 'E']) {
         Some((mantissa, exponent)) if multiplier.is_none() => (mantissa, Some(exponent)),
@@ -148,6 +151,8 @@ pub fn number(literal: &str) -> Result<Number, LiteralError> {
         Some((whole, fraction)) => (whole, Some(fraction)),
         None => (mantissa, None),
     };
+
+    // Validate the parts. An integer must not have a leading zero.
     let digits_only = |text: &str| {
         text.bytes()
             .all(|byte| byte.is_ascii_digit() || byte == b'_')
@@ -167,6 +172,7 @@ pub fn number(literal: &str) -> Result<Number, LiteralError> {
     if is_integer && whole.len() > 1 && whole.starts_with('0') {
         return Err(invalid());
     }
+
     let plain = format!("{whole}{fraction_digits}").replace('_', "");
     let coefficient = BigInt::parse_bytes(plain.as_bytes(), 10).ok_or_else(invalid)?;
     let coefficient = if negative { -coefficient } else { coefficient };
@@ -177,6 +183,7 @@ pub fn number(literal: &str) -> Result<Number, LiteralError> {
     if is_integer {
         return Ok(Number::Integer(coefficient));
     }
+
     let exponent: i64 = match exponent {
         Some(text) => text
             .replace('_', "")
@@ -216,6 +223,8 @@ fn split_multiplier(digits: &str) -> (&str, Option<u64>) {
     (digits, None)
 }
 
+/// Computes `coefficient / 10^decimals × multiplier`, which must be whole. `literal` is for the
+/// error.
 fn multiplied(
     coefficient: BigInt,
     decimals: usize,

@@ -39,7 +39,7 @@ pub struct FileCall<'a> {
     pub path: &'a str,
     /// Empty unless the function is `fileset`.
     pub pattern: &'a str,
-    /// Whether it is in a branch of a condition that is unknown, so that its result is not used yet.
+    /// Whether the call is in a branch of an unknown condition, so that its result is not used yet.
     pub is_tentative: bool,
 }
 

@@ -70,6 +70,7 @@ impl Budget {
         self.spent.get()
     }
 
+    /// Charges `units` of work, and stops the evaluation if the total exceeds the limit.
     pub(crate) fn spend(&self, units: usize) -> Result<()> {
         self.spent.set(self.spent.get().saturating_add(units));
         if self.spent.get() > self.limits.work {
@@ -121,15 +122,18 @@ impl Budget {
         Ok(())
     }
 
+    /// Checks the size and the depth of a value that has been built.
     pub(crate) fn admit(&self, value: &Value) -> Result<()> {
         self.fit(value.size())?;
         self.fit_depth(value.depth())
     }
 
+    /// Stops the evaluation because a limit is exceeded.
     pub(crate) fn exceed<T>(&self, message: String) -> Result<T> {
         self.stop(codes::HCL_LIMIT, message)
     }
 
+    /// Stops the evaluation with an error that cannot be caught. The first reason is kept.
     pub(crate) fn stop<T>(&self, code: &'static str, message: String) -> Result<T> {
         self.stop
             .borrow_mut()
@@ -158,6 +162,7 @@ impl Budget {
             .at(span, "")
     }
 
+    /// Clears the stop. The work that was spent still counts.
     pub(crate) fn resume(&self) {
         self.stop.take();
     }

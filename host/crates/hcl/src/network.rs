@@ -45,6 +45,7 @@ impl Network {
         self.subnets_up_to(MOST_NEW_BITS, sizes)
     }
 
+    /// Like [`Network::subnets`], where each of `sizes` may add at most `most` bits to the prefix.
     pub(crate) fn subnets_up_to(self, most: u32, sizes: &[BigInt]) -> Result<Vec<Self>, Failure> {
         let mut subnets: Vec<Self> = Vec::new();
         for size in sizes {
@@ -105,6 +106,7 @@ impl Network {
         }
     }
 
+    /// Checks that the prefix can be made `new_bits` longer.
     fn check_new_bits(self, new_bits: &BigInt) -> Result<u32, Failure> {
         let length = self.written_length();
         let most = self.host_bits();

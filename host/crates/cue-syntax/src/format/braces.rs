@@ -8,6 +8,7 @@ use super::{Formatter, LastToken};
 use crate::ast::*;
 
 impl<'a> Formatter<'a> {
+    /// Prints a struct with its braces. The caller has entered its frame.
     pub(super) fn struct_(&mut self, node: &'a Struct) {
         let mut whitespace = Whitespace::NO_BLANK;
         let mut form_feed = self.form_feed();
@@ -26,6 +27,7 @@ impl<'a> Formatter<'a> {
                 }
             }
         }
+
         if let Some(place) = node.open {
             self.printer.place(place);
         }
@@ -35,6 +37,9 @@ impl<'a> Formatter<'a> {
         self.printer.brace_on_line = true;
         self.declarations(&node.declarations);
         self.request(Whitespace::UNINDENT);
+
+        // If the contents have taken several lines, the closing brace goes on a new one. After
+        // another closing bracket, the source may override that.
         let mut whitespace = Whitespace::NO_BLANK;
         if self.printer.line != line {
             whitespace |= Whitespace::NEWLINE;
@@ -65,6 +70,7 @@ impl<'a> Formatter<'a> {
         }
     }
 
+    /// Prints a list with its brackets. The caller has entered its frame.
     pub(super) fn list(&mut self, node: &'a List) {
         let mut whitespace = Whitespace::NO_BLANK | Whitespace::INDENT;
         let commented = node
@@ -86,6 +92,7 @@ impl<'a> Formatter<'a> {
         self.operator("]");
     }
 
+    /// Prints the elements of a list, with their commas and comments.
     pub(super) fn elements(&mut self, node: &'a List) {
         self.push_frame();
         for (at, element) in node.elements.iter().enumerate() {
@@ -124,6 +131,7 @@ impl<'a> Formatter<'a> {
         self.leave();
     }
 
+    /// Prints one element of a list. The caller handles the element's comments.
     fn element(&mut self, element: &'a Expression) {
         match element {
             Expression::Ellipsis(node) => {
@@ -151,6 +159,7 @@ impl<'a> Formatter<'a> {
         }
     }
 
+    /// Prints the clauses, the struct and any `else` or `otherwise` of a comprehension.
     pub(super) fn comprehension(&mut self, node: &'a Comprehension) {
         self.push_frame();
         for (at, clause) in node.clauses.iter().enumerate() {
@@ -183,6 +192,7 @@ impl<'a> Formatter<'a> {
         }
     }
 
+    /// Prints one clause of a comprehension. Its continuation lines are indented.
     fn clause(&mut self, clause: &'a Clause) {
         match clause {
             Clause::For(node) => {

@@ -38,6 +38,7 @@ impl Columns {
         self.cell.width += text.chars().count();
     }
 
+    /// Moves the current cell into the current line. Returns the number of cells in that line.
     fn end_cell(&mut self, hard: bool) -> usize {
         let cell = Cell {
             hard,
@@ -143,6 +144,7 @@ impl ColumnWriter<'_> {
         self.write(start, end);
     }
 
+    /// Writes lines `start..end`, padding their cells to `self.widths`.
     fn write(&mut self, start: usize, end: usize) {
         for at in start..end {
             let Some(line) = self.lines.get(at) else {

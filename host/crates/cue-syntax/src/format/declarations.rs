@@ -70,6 +70,8 @@ fn is_ellipsis(declaration: &Declaration) -> bool {
 }
 
 impl<'a> Formatter<'a> {
+    /// Prints the declarations of a file or a struct, with the separators between them. When
+    /// simplifying, `...` and its equivalents move to the end.
     pub(super) fn declarations(&mut self, list: &'a [Declaration]) {
         self.push_frame();
         let mut previous_nesting = 0;
@@ -82,6 +84,7 @@ impl<'a> Formatter<'a> {
                 }
                 self.separate_declarations(previous, declaration, previous_nesting);
             }
+
             if self.format.simplify && is_ellipsis(declaration) {
                 ellipsis = Some(declaration);
                 continue;
@@ -92,6 +95,8 @@ impl<'a> Formatter<'a> {
                 Declaration::Field(field) => label_chain_length(field),
                 _ => 0,
             };
+
+            // A struct or a list as the next value ends the alignment of the fields above it.
             let next_is_long = match list.get(at + 1) {
                 Some(Declaration::Field(field)) => match &field.value {
                     Expression::Struct(node) => node.open.is_some() || node.declarations.len() != 1,
@@ -107,6 +112,7 @@ impl<'a> Formatter<'a> {
             };
             self.request(whitespace);
         }
+
         if let Some(declaration) = ellipsis {
             if !is_first {
                 self.request(Whitespace::DECLARATION_COMMA);
@@ -128,6 +134,9 @@ impl<'a> Formatter<'a> {
         self.request(whitespace);
     }
 
+    /// Requests the whitespace between two declarations. Alignment continues only between fields
+    /// with equally long label chains; `previous_nesting` is that length for `previous`. A
+    /// commented declaration gets a blank line, unless it follows a field that is not a definition.
     fn separate_declarations(
         &mut self,
         previous: &Declaration,
@@ -173,6 +182,7 @@ impl<'a> Formatter<'a> {
         (!keeps_braces && !inner_commented && !attributes && !is_generated).then_some(&**inner)
     }
 
+    /// Prints a declaration, or copies it from the source if its comments cannot be placed safely.
     pub(super) fn declaration(&mut self, declaration: &'a Declaration) {
         let span = declaration.span();
         if let Some(end) = self.verbatim.end_of(span) {
@@ -183,6 +193,8 @@ impl<'a> Formatter<'a> {
         self.verbatim.leave(around, self.printer.in_comment);
     }
 
+    /// Prints a declaration with its comments. Every arm pushes one frame, which is left at the
+    /// end.
     fn format_declaration(&mut self, declaration: &'a Declaration) {
         match declaration {
             Declaration::Field(node) => {
@@ -256,6 +268,7 @@ impl<'a> Formatter<'a> {
         self.printer.word(&node.text);
     }
 
+    /// Prints a field, from its label to its attributes. The caller has entered its frame.
     fn field(&mut self, node: &'a Field) {
         self.label(&node.label);
         if let Some(alias) = &node.alias {
@@ -274,6 +287,7 @@ impl<'a> Formatter<'a> {
             self.chained(inner);
             return;
         }
+
         let long = needs_form_feed(&node.value);
         let tab = if long || self.printer.brace_on_line {
             Whitespace::BLANK
@@ -308,6 +322,7 @@ impl<'a> Formatter<'a> {
         self.leave();
     }
 
+    /// Prints `b: 1` in `a: b: 1`. Unless simplifying, a line break before it is kept.
     fn chained(&mut self, inner: &'a Field) {
         let on_next_line = !self.format.simplify && label_space(&inner.label) >= Space::Newline;
         if on_next_line {

@@ -59,6 +59,8 @@ impl<'a> Formatter<'a> {
         self.subexpression(expression, 0, 1);
     }
 
+    /// Prints an expression with its comments. `outer` is the precedence of the context. `depth` is
+    /// 1 at the top, and more in nested positions, where arithmetic gets no spaces.
     fn subexpression(&mut self, expression: &'a Expression, outer: u8, depth: usize) {
         match expression {
             Expression::Struct(node) => self.enter_struct(node),
@@ -80,7 +82,7 @@ impl<'a> Formatter<'a> {
     }
 
     /// Prints an expression; the caller handles the node's own comments. `outer` is the precedence
-    /// of the context.
+    /// of the context, and `depth` is above 1 where arithmetic gets no spaces.
     pub(super) fn bare_expression(&mut self, expression: &'a Expression, outer: u8, depth: usize) {
         match expression {
             Expression::Bottom(node) => {
@@ -140,6 +142,8 @@ impl<'a> Formatter<'a> {
         self.expression(&node.value);
     }
 
+    /// Prints `node`, which is the inside of `expression`, in parentheses if the context's
+    /// precedence `outer` needs them.
     fn unary(&mut self, node: &'a Unary, expression: &'a Expression, outer: u8, depth: usize) {
         if UNARY < outer {
             self.operator("(");
@@ -154,6 +158,7 @@ impl<'a> Formatter<'a> {
         self.subexpression(&node.operand, UNARY, depth);
     }
 
+    /// Prints a binary expression, in parentheses if the context's precedence `outer` needs them.
     fn binary(&mut self, node: &'a Binary, outer: u8, depth: usize) {
         let own = precedence(node.operator);
         if own < outer {
@@ -190,6 +195,8 @@ impl<'a> Formatter<'a> {
         }
     }
 
+    /// Prints the rest of `node` after its left operand. The operator gets spaces if its precedence
+    /// is below `cutoff`.
     fn operator_and_right_operand(&mut self, node: &'a Binary, cutoff: u8, depth: usize) {
         let own = precedence(node.operator);
         let blank = if own < cutoff {
@@ -208,6 +215,7 @@ impl<'a> Formatter<'a> {
         self.subexpression(&node.right, own + 1, depth + 1);
     }
 
+    /// Prints `(x)`. Doubled parentheses collapse to one pair.
     pub(super) fn parenthesised(&mut self, node: &'a Parenthesised, depth: usize) {
         if matches!(node.inner, Expression::Parenthesised(_)) {
             self.subexpression(&node.inner, 0, depth);
@@ -220,6 +228,8 @@ impl<'a> Formatter<'a> {
         self.operator(")");
     }
 
+    /// Prints an interpolated string. In a multi-line string, an expression with a line break on
+    /// one side gets one on the other side too. In a single-line string, line breaks are dropped.
     pub(super) fn interpolation(&mut self, node: &'a Interpolation, depth: usize) {
         let Some((first, rest)) = node.pieces.split_first() else {
             return;
@@ -286,6 +296,8 @@ impl<'a> Formatter<'a> {
         on_next_line
     }
 
+    /// Prints `x[low:high]`. The colon gets spaces only at the top level, between two bounds of
+    /// which one is a binary expression.
     fn slice(&mut self, node: &'a Slice, depth: usize) {
         self.subexpression(&node.operand, HIGHEST, 1);
         self.printer.place(node.open);

@@ -5,6 +5,8 @@ use super::printer::Whitespace;
 use crate::ast::*;
 
 impl<'a> Formatter<'a> {
+    /// Prints an import declaration. A single package stays without parentheses, unless it had them
+    /// or a comment precedes its path.
     pub(super) fn import(&mut self, node: &'a Import) {
         self.printer.space(node.space);
         self.word("import");
@@ -15,6 +17,7 @@ impl<'a> Formatter<'a> {
                 .iter()
                 .all(|group| group.position > 1)
         };
+
         match node.specs.as_slice() {
             [] => {
                 if let Some(place) = node.open {

@@ -4,6 +4,7 @@ use super::Formatter;
 use super::printer::Whitespace;
 use crate::ast::*;
 
+/// The identifier that a label consists of, ignoring a prefix alias.
 pub(super) fn label_identifier(label: &Label) -> Option<&Identifier> {
     match label {
         Label::Identifier(node) => Some(node),
@@ -16,6 +17,7 @@ pub(super) fn label_identifier(label: &Label) -> Option<&Identifier> {
 }
 
 impl<'a> Formatter<'a> {
+    /// Prints `~(X)` or `~(K,V)`, always with parentheses.
     pub(super) fn postfix_alias(&mut self, alias: &'a PostfixAlias) {
         self.push_frame();
         self.operator("~");
@@ -47,6 +49,7 @@ impl<'a> Formatter<'a> {
         self.leave();
     }
 
+    /// Prints a label with its comments. A raw or multi-line string becomes an ordinary one.
     pub(super) fn label(&mut self, label: &'a Label) {
         match label {
             Label::Identifier(node) => self.label_name(node),

@@ -123,6 +123,7 @@ impl<'a> Formatter<'a> {
         self.step();
     }
 
+    /// Advances the comment position by one token, without printing comments.
     fn step(&mut self) {
         self.current.position = self.current.position.saturating_add(1);
     }
@@ -145,6 +146,8 @@ impl<'a> Formatter<'a> {
         self.visit_comments(0);
     }
 
+    /// Like [`Self::enter`], for a struct. One that has at most one declaration and is on one line
+    /// in the source stays on one line.
     fn enter_struct(&mut self, node: &'a Struct) {
         self.push_frame();
         let short = node.declarations.len() <= 1 && self.current.separator != Whitespace::BLANK;
@@ -170,6 +173,8 @@ impl<'a> Formatter<'a> {
         self.visit_comments(self.current.position);
     }
 
+    /// Prints the current node's remaining comments up to and including position `until`, with a
+    /// blank line between groups.
     fn visit_comments(&mut self, until: i8) {
         let mut first = true;
         while let Some((group, rest)) = self.current.comments.split_first() {

@@ -80,6 +80,7 @@ pub(super) struct OperatorMix {
 }
 
 impl OperatorMix {
+    /// Adds to `mix` the operators of `node`, and of the operands that need no parentheses.
     fn of(node: &Binary, mix: &mut OperatorMix) {
         let mut node = node;
         loop {

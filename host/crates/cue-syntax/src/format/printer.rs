@@ -195,6 +195,7 @@ impl Printer {
         self.write_text(&text);
     }
 
+    /// Writes the requested whitespace, and then `text`.
     fn write_text(&mut self, text: &str) {
         self.write_whitespace(self.requested);
         self.requested = Whitespace::empty();
@@ -211,6 +212,8 @@ impl Printer {
         };
     }
 
+    /// Writes a group of comments, one to a line. A comment that follows code on its line is
+    /// aligned.
     pub(super) fn comments(&mut self, group: &CommentGroup) {
         self.comment_space(group);
         if group.doc && self.written {
@@ -235,6 +238,7 @@ impl Printer {
         }
     }
 
+    /// If `group` belongs on the current line, cancels the requested line breaks before it.
     fn comment_space(&mut self, group: &CommentGroup) {
         let space = if group.line {
             Space::Blank
@@ -259,6 +263,7 @@ impl Printer {
         self.request(Whitespace::NEWLINE);
     }
 
+    /// Writes the comma and the whitespace that `whitespace` asks for, and updates the indentation.
     fn write_whitespace(&mut self, whitespace: Whitespace) {
         if self.tokens_only {
             if whitespace.intersects(Whitespace::COMMA | Whitespace::DECLARATION_COMMA)
@@ -268,18 +273,22 @@ impl Printer {
             }
             return self.write_byte(' ');
         }
+
         if whitespace.intersects(Whitespace::COMMA)
             && (whitespace.intersects(Whitespace::BREAKS)
                 || !whitespace.intersects(Whitespace::TRAILING_COMMA))
         {
             self.write_byte(',');
         }
+
         if whitespace.intersects(Whitespace::INDENT) {
             self.indents.push(whitespace);
         }
         if whitespace.intersects(Whitespace::UNINDENT) {
             self.unindent();
         }
+
+        // Only the strongest of the requested separators is written.
         if whitespace.intersects(Whitespace::BREAKS) {
             let sections = whitespace.intersects(Whitespace::SECTION);
             self.apply_indent(whitespace);
@@ -307,6 +316,8 @@ impl Printer {
         self.written = true;
     }
 
+    /// Writes `count` line breaks and the next line's indentation. `form_feed` ends column
+    /// alignment.
     fn break_line(&mut self, form_feed: bool, count: usize) {
         for _ in 0..count {
             if form_feed {

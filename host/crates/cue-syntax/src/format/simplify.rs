@@ -16,6 +16,8 @@ pub(super) fn simplify(declarations: &mut [Declaration]) {
     struct_(declarations, &mut Vec::new());
 }
 
+/// Unquotes the labels among `declarations` that no reference inside them would be captured by, and
+/// does the same in nested structs.
 fn struct_(declarations: &mut [Declaration], scopes: &mut Scopes) {
     let mut scope = HashMap::new();
     for declaration in &*declarations {
@@ -54,6 +56,7 @@ fn unquoted_name(literal: &Literal) -> Option<String> {
     Some(label(&literal.text)).filter(|name| simple && is_plain_label(name))
 }
 
+/// Adds the names that `label` declares, or would declare without quotes, to `scope`.
 fn declare_label(label: &Label, scope: &mut HashMap<String, bool>) {
     match label {
         Label::Identifier(name) => {
@@ -68,6 +71,7 @@ fn declare_label(label: &Label, scope: &mut HashMap<String, bool>) {
     }
 }
 
+/// Forbids unquoting `name` in the innermost scope that has a label of that name.
 fn mark_referenced(name: &Identifier, scopes: &mut Scopes) {
     for scope in scopes.iter_mut().rev() {
         if let Some(free) = scope.get_mut(&name.name) {
@@ -145,6 +149,7 @@ fn comprehension(node: &mut Comprehension, scopes: &mut Scopes) {
     }
 }
 
+/// Marks the references in `expression`, and simplifies the structs inside it.
 fn references(expression: &mut Expression, scopes: &mut Scopes) {
     // Left operands can nest deeply, so iterate instead of recursing.
     let mut current = expression;

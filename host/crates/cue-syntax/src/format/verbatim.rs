@@ -38,6 +38,7 @@ pub(super) struct EnclosingDeclaration {
 }
 
 impl Verbatim {
+    /// Starts the declaration at `span`. Returns the enclosing one, to pass to [`Self::leave`].
     pub(super) fn enter(&mut self, span: Span) -> EnclosingDeclaration {
         std::mem::replace(
             &mut self.around,
@@ -60,6 +61,7 @@ impl Verbatim {
         }
     }
 
+    /// Records that `group` was printed as part of the current declaration.
     pub(super) fn note(&mut self, group: &CommentGroup) {
         let (Some(first), Some(last)) = (group.comments.first(), group.comments.last()) else {
             return;

@@ -23,6 +23,8 @@ impl Lexer<'_> {
         TokenKind::Attribute
     }
 
+    /// Scans tokens up to the `)` that closes the attribute at `start`, and reports unbalanced
+    /// brackets.
     fn attribute_body(&mut self, start: usize) {
         use TokenKind as T;
         let mut open = vec![T::RightParenthesis];

@@ -32,12 +32,16 @@ pub struct LexicalError {
 pub struct Lexer<'a> {
     text: &'a str,
     at: usize,
+    /// The number of line breaks since the previous token.
     lines: u32,
+    /// The number of spaces and tabs since the previous token.
     blanks: u32,
+    /// Whether a line break at this point inserts a comma.
     insert_comma: bool,
     next_after_comma: bool,
     /// Whether the text has a carriage return anywhere.
     has_returns: bool,
+    /// The strings whose interpolations are being scanned, with the innermost last.
     quotes: Vec<OpenString>,
     /// The errors so far; the caller may drain them.
     pub errors: Vec<LexicalError>,
@@ -198,6 +202,7 @@ impl<'a> Lexer<'a> {
         self.token_at(start)
     }
 
+    /// Scans the token at `start`, after the whitespace before it has been skipped.
     fn token_at(&mut self, start: usize) -> Token<'a> {
         let space = match (self.lines, self.blanks) {
             (2.., _) => Space::Section,
@@ -224,6 +229,7 @@ impl<'a> Lexer<'a> {
         }
     }
 
+    /// The text of a token. Carriage returns are removed from comments and strings.
     #[inline]
     fn slice(&self, start: usize, end: usize, kind: TokenKind) -> Cow<'a, str> {
         let text = self.text.get(start..end).unwrap_or("");
@@ -264,6 +270,7 @@ impl<'a> Lexer<'a> {
         TokenKind::keyword(text).unwrap_or(TokenKind::Identifier)
     }
 
+    /// Scans `_|_`, or an identifier that starts with `_`.
     fn underscore(&mut self) -> TokenKind {
         let start = self.at;
         self.at += 1;
@@ -312,6 +319,8 @@ impl<'a> Lexer<'a> {
         (TokenKind::Identifier, true)
     }
 
+    /// Scans the operator, bracket or comment that starts with `c`. Also returns whether a newline
+    /// after it inserts a comma.
     fn punctuation(&mut self, c: char) -> (TokenKind, bool) {
         use TokenKind as T;
         let start = self.at;
@@ -363,6 +372,8 @@ impl<'a> Lexer<'a> {
         (kind, false)
     }
 
+    /// Scans what follows the `.` at `start`: a fraction, the rest of `...`, or nothing. Also
+    /// returns whether a newline after it inserts a comma.
     fn period(&mut self, start: usize) -> (TokenKind, bool) {
         if self.byte().is_some_and(|byte| byte.is_ascii_digit()) {
             return (self.number(true), true);

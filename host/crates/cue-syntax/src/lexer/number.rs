@@ -3,6 +3,8 @@
 use super::Lexer;
 use crate::token::TokenKind;
 
+/// The value of a hexadecimal digit. `_` counts as 0, so that it fits every base, and anything else
+/// as 16, which fits none.
 fn digit_value(byte: Option<u8>) -> u32 {
     match byte {
         Some(b'_') => 0,
@@ -51,6 +53,7 @@ impl Lexer<'_> {
         }
     }
 
+    /// Scans a number that starts with `0`, which may be a prefix such as `0x`.
     fn number_starting_with_zero(&mut self) -> TokenKind {
         let start = self.at;
         self.at += 1;
@@ -91,6 +94,7 @@ impl Lexer<'_> {
         }
     }
 
+    /// Scans the optional fraction and exponent after a number's whole digits.
     fn fraction(&mut self) -> TokenKind {
         if self.byte() != Some(b'.') {
             return self.exponent(TokenKind::Integer);
@@ -103,6 +107,8 @@ impl Lexer<'_> {
         self.exponent(TokenKind::Float)
     }
 
+    /// Scans an optional exponent or multiplier, such as `e3` or `Ki`. Returns `kind` if there is
+    /// neither.
     fn exponent(&mut self, kind: TokenKind) -> TokenKind {
         match self.byte() {
             Some(b'K' | b'M' | b'G' | b'T' | b'P') => {

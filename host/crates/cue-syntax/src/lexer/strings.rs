@@ -16,6 +16,7 @@ pub(super) struct OpenString {
 }
 
 impl<'a> Lexer<'a> {
+    /// Consumes up to `limit` repetitions of `byte`, and returns their number.
     fn eat_repeated(&mut self, byte: u8, limit: usize) -> usize {
         let start = self.at;
         while self.at - start < limit && self.eat(byte) {}
@@ -85,6 +86,9 @@ impl<'a> Lexer<'a> {
     /// Reads up to the closing quotation marks or to `\(`.
     fn string_body(&mut self, mut quote: OpenString, at_line_start: bool) -> TokenKind {
         let multi_line = quote.marks == 3;
+
+        // `line_start` is set while only indentation has been seen on the line. Only there can a
+        // multi-line string close.
         let mut line_start = at_line_start.then_some(self.at);
         loop {
             if line_start.is_none() {
@@ -97,11 +101,13 @@ impl<'a> Lexer<'a> {
                     return TokenKind::String;
                 }
             };
+
             if (!multi_line || line_start.is_some()) && self.closes(&quote) {
                 self.check_indent(&quote, line_start);
                 self.at += quote.marks + quote.hashes;
                 return TokenKind::String;
             }
+
             let at = self.at;
             self.advance();
             match (byte, line_start) {
@@ -122,6 +128,7 @@ impl<'a> Lexer<'a> {
                 }
                 _ => {}
             }
+
             if byte == b'\\' && self.escape(&quote) {
                 self.at += 1;
                 self.quotes.push(quote);
@@ -130,6 +137,7 @@ impl<'a> Lexer<'a> {
         }
     }
 
+    /// Whether the closing delimiter of `quote` comes next.
     fn closes(&self, quote: &OpenString) -> bool {
         let rest = self.text.as_bytes().get(self.at..).unwrap_or(&[]);
         let (Some(marks), Some(hashes)) = (
@@ -141,6 +149,8 @@ impl<'a> Lexer<'a> {
         marks.iter().all(|byte| *byte == quote.mark) && hashes.iter().all(|byte| *byte == b'#')
     }
 
+    /// Shortens the string's shared indentation to what it has in common with the text at
+    /// `start..end`.
     fn note_indent(&self, quote: &mut OpenString, start: usize, end: usize) {
         let white = self
             .text
@@ -160,6 +170,8 @@ impl<'a> Lexer<'a> {
         });
     }
 
+    /// Reports an error unless all lines start with the indentation of the closing quotes, which
+    /// come next.
     fn check_indent(&mut self, quote: &OpenString, line_start: Option<usize>) {
         let (Some(indent), Some(start)) = (&quote.indent, line_start) else {
             return;
@@ -178,6 +190,8 @@ impl<'a> Lexer<'a> {
         if self.eat_repeated(b'#', quote.hashes) < quote.hashes {
             return false;
         }
+
+        // A numeric escape has a number of digits in some base, after `skip` letters.
         let bytes = quote.mark == b'\'';
         let (digits, base, skip) = match self.byte() {
             Some(b'(') => return true,
@@ -210,6 +224,7 @@ impl<'a> Lexer<'a> {
                 return false;
             }
         };
+
         self.at += skip;
         let mut value: u32 = 0;
         for _ in 0..digits {

@@ -95,6 +95,8 @@ impl Form {
         out
     }
 
+    /// Appends the escaped `value` to `out`. With `indent`, newlines are kept and the lines after
+    /// them are indented. `hashes` follow each backslash, as a raw literal requires.
     fn escape_into(self, out: &mut String, value: &[u8], indent: Option<&str>, hashes: &str) {
         for chunk in value.utf8_chunks() {
             let mut characters = chunk.valid().chars().peekable();

@@ -55,6 +55,9 @@ impl<'a> Quotes<'a> {
                 quote.len(),
             ));
         }
+
+        // A multi-line literal starts on the next line, and its closing quotes give the
+        // indentation.
         let mut start = quote.len();
         if first.as_bytes().get(start) == Some(&b'\r') {
             start += 1;
@@ -119,6 +122,7 @@ impl<'a> Quotes<'a> {
                 rest = tail;
                 line_break_last = false;
             }
+
             match rest.as_bytes() {
                 [] => return Err(LiteralError::Syntax),
                 [b'\r', ..] => {
@@ -134,10 +138,12 @@ impl<'a> Quotes<'a> {
                 }
                 _ => {}
             }
+
             let (item, tail) = self.item(rest)?;
             rest = tail;
             match item {
                 DecodedItem::Quote => {
+                    // The line break before the closing quotes is not part of the value.
                     if line_break_last {
                         out.pop();
                     }
@@ -155,6 +161,8 @@ impl<'a> Quotes<'a> {
         }
     }
 
+    /// Turns `code` into a character, taking the second half of a surrogate pair from `rest` if
+    /// needed. Also returns the remaining text.
     fn join_surrogates<'t>(
         &self,
         code: u32,
@@ -177,6 +185,8 @@ impl<'a> Quotes<'a> {
         }
     }
 
+    /// Decodes the character, escape or closing delimiter at the start of `text`. Also returns the
+    /// remaining text.
     fn item<'t>(&self, text: &'t str) -> Result<(DecodedItem, &'t str), LiteralError> {
         let Some(c) = text.chars().next() else {
             return Err(LiteralError::Syntax);
@@ -203,6 +213,8 @@ impl<'a> Quotes<'a> {
         Ok((DecodedItem::Character(u32::from(c)), tail))
     }
 
+    /// Decodes an escape, given the text after its backslash and hashes. Also returns the remaining
+    /// text.
     fn escape<'t>(&self, text: &'t str) -> Result<(DecodedItem, &'t str), LiteralError> {
         let Some(c) = text.chars().next() else {
             return Err(LiteralError::Syntax);

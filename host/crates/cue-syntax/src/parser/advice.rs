@@ -20,6 +20,7 @@ impl Parser<'_> {
         let is_line_start = before.strip_suffix(word).is_some_and(|front| {
             front.is_empty() || front.trim_end_matches([' ', '\t']).ends_with('\n')
         });
+
         if is_line_start
             && matches!(self.token.kind, T::String | T::LeftBrace)
             && let Some(advice) = hcl_block(word)
@@ -29,6 +30,8 @@ impl Parser<'_> {
         if self.options.version >= LanguageVersion::V0_18 && follows_func(before) {
             return Some("pravo does not support the function literals of CUE 0.18");
         }
+
+        // The first matching arm wins, so the more specific mistakes come first.
         Some(match (self.token.kind, word) {
             (T::Colon, _) if is_in_for(before) => {
                 "build a list with `[for x in xs {x}]`, and a struct with `{for k, v in m {(k): \

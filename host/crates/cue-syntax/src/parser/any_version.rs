@@ -1,8 +1,8 @@
 //! Parses the syntax of all language versions at once.
 //!
-//! The version decides which syntax is allowed and what an embedding means, but not the shape of the
-//! tree. So these functions serve callers that only inspect or print code, and text that combines
-//! several modules. A file that is evaluated must be parsed in the version of its module.
+//! The version decides which syntax is allowed and what an embedding means, but not the shape of
+//! the tree. So these functions serve callers that only inspect or print code, and text that
+//! combines several modules. A file that is evaluated must be parsed in the version of its module.
 
 use std::path::PathBuf;
 

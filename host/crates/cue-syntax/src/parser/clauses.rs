@@ -5,6 +5,8 @@ use crate::ast::*;
 use crate::token::TokenKind as T;
 
 impl Parser<'_> {
+    /// Parses a comprehension in a struct, with its comma. Returns `Err` with the first keyword if
+    /// that turns out to be an identifier.
     pub(super) fn comprehension_declaration(&mut self) -> Result<Declaration, Identifier> {
         self.comments.open();
         match self.comprehension_or_name() {
@@ -164,6 +166,8 @@ impl Parser<'_> {
         })))
     }
 
+    /// Parses `else {…}` or `otherwise {…}`, and checks that the keyword suits the `clauses` before
+    /// it.
     fn fallback(&mut self, clauses: &[Clause]) -> Fallback {
         self.comments.open();
         let start = self.token.start;

@@ -101,6 +101,8 @@ impl CommentState {
         }
     }
 
+    /// Opens a node. In a list, the comments since the previous item go to that item, or to the new
+    /// node if it is the first.
     fn push_node(&mut self) {
         let mut child = OpenNode::default();
         let top = self.top();
@@ -124,6 +126,8 @@ impl CommentState {
         self.stack.push(child);
     }
 
+    /// Adds `groups` to the finished node `child`. Those at position 0 go before its comments, and
+    /// the others after them, at `position`.
     fn attach_trailing(&mut self, child: u32, position: i8, groups: Vec<CommentGroup>) {
         let existing = self.closed.remove(&child).unwrap_or_default();
         let (before, behind): (Vec<_>, Vec<_>) =
@@ -149,6 +153,7 @@ impl CommentState {
         }
     }
 
+    /// Closes the innermost node, and counts it as one position of its parent.
     fn pop_node(&mut self, comments: &Comments) {
         if self.stack.len() < 2 {
             return;

@@ -18,6 +18,7 @@ enum LabelOrOther {
     Nothing,
 }
 
+/// Reinterprets an expression as a label, or gives it back if it cannot be one.
 fn label_of(expression: Expression) -> Result<Label, Expression> {
     match expression {
         Expression::Identifier(node) => Ok(Label::Identifier(*node)),
@@ -33,6 +34,7 @@ fn label_of(expression: Expression) -> Result<Label, Expression> {
     }
 }
 
+/// Reinterprets a label as an expression, once it is clear that no colon follows.
 fn expression_of(label: Label) -> Expression {
     match label {
         Label::Identifier(node) => Expression::Identifier(Box::new(node)),
@@ -60,6 +62,7 @@ fn expression_of(label: Label) -> Expression {
 }
 
 impl Parser<'_> {
+    /// Consumes the comma after a declaration, and reports it if it is missing.
     pub(super) fn declaration_comma(&mut self) {
         if self.at_comma("struct literal", &[T::RightBrace, T::EndOfFile]) {
             self.skip_comma();
@@ -179,6 +182,8 @@ impl Parser<'_> {
         }))
     }
 
+    /// Parses a field, a `let`, a comprehension or an embedding, with its comma. The caller opens
+    /// and closes the node for its comments.
     fn declaration_inside(&mut self) -> Declaration {
         let start = self.token.start;
         let space = self.token.space;
@@ -202,6 +207,8 @@ impl Parser<'_> {
                 return embedding;
             }
         };
+
+        // Only a colon proves that this is a field. A plain label on its own is an embedded value.
         let alias = self.postfix_alias();
         let constraint = self.constraint();
         match self.token.kind {
@@ -228,6 +235,7 @@ impl Parser<'_> {
                 return self.bad_declaration(start, space);
             }
         }
+
         let field = self.field(label, alias, constraint);
         self.declaration_comma();
         Declaration::Field(Box::new(field))
@@ -305,6 +313,8 @@ impl Parser<'_> {
         }
     }
 
+    /// Parses what follows a field's colon: a value with its attributes, or the next field of `a:
+    /// b: 1`.
     fn field_value(&mut self) -> (Expression, Vec<Attribute>) {
         let value = match self.label(true) {
             LabelOrOther::Label(label) => {
@@ -325,6 +335,7 @@ impl Parser<'_> {
         (value, attributes)
     }
 
+    /// Parses the rest of `b: 1` in `a: b: 1` after its `label`, as a struct without braces.
     fn chained_field(&mut self, label: Label) -> Expression {
         let alias = self.postfix_alias();
         let constraint = self.constraint();
@@ -341,6 +352,8 @@ impl Parser<'_> {
         }))
     }
 
+    /// Parses whatever starts where a label may. `is_field_value` is set after a field's colon,
+    /// where `for`, `if` and `try` do not start a comprehension.
     fn label(&mut self, is_field_value: bool) -> LabelOrOther {
         let kind = self.token.kind;
         let expression = match kind {
@@ -374,6 +387,8 @@ impl Parser<'_> {
         }
     }
 
+    /// Parses the rest of `name=x`, which is a label if `x` can be one, and otherwise an aliased
+    /// value.
     fn label_alias(&mut self, name: Identifier) -> LabelOrOther {
         let start = name.span.start;
         let space = name.space;
@@ -401,6 +416,7 @@ impl Parser<'_> {
         }
     }
 
+    /// Parses `~X`, `~(X)` or `~(K,V)` after a label, if there is one.
     fn postfix_alias(&mut self) -> Option<Box<PostfixAlias>> {
         if !self.at(T::Tilde) {
             return None;
@@ -416,6 +432,7 @@ impl Parser<'_> {
                 help,
             );
         }
+
         self.next();
         let mut label = None;
         let mut open = None;
@@ -434,6 +451,7 @@ impl Parser<'_> {
         } else {
             self.identifier()
         };
+
         let span = self.span_from(start);
         let comments = self.comments.reserve();
         Some(Box::new(PostfixAlias {
@@ -446,6 +464,8 @@ impl Parser<'_> {
         }))
     }
 
+    /// Parses `let x = y` with its comma. Returns `Err` if `let` turns out to be an identifier, as
+    /// in `let: 1`.
     fn let_declaration(&mut self) -> Result<Declaration, Identifier> {
         self.comments.open();
         let word = self.token_span();

@@ -10,6 +10,7 @@ impl Parser<'_> {
         self.comments.close(expression.comments());
     }
 
+    /// Makes the node for unparsable input from `start` up to the current token.
     pub(super) fn bad_expression(&mut self, start: u32, space: Space) -> Expression {
         let span = self.span(start, self.token.start);
         Expression::Bad(Box::new(Bad {
@@ -34,6 +35,7 @@ impl Parser<'_> {
         }
     }
 
+    /// Parses an identifier. At any other token, reports an error and returns `_`.
     pub(super) fn identifier(&mut self) -> Identifier {
         if self.at(T::Identifier) {
             return self.key_identifier();
@@ -81,6 +83,7 @@ impl Parser<'_> {
         expression
     }
 
+    /// Parses an expression whose binary operators bind at least as tightly as `precedence`.
     fn binary(&mut self, precedence: u8) -> Expression {
         self.comments.open_list();
         let first = self.unary();
@@ -122,6 +125,7 @@ impl Parser<'_> {
         }
     }
 
+    /// Parses an operand with its prefix operators, selectors, indexes and calls.
     pub(super) fn unary(&mut self) -> Expression {
         let start = self.token.start;
         let space = self.token.space;
@@ -158,6 +162,8 @@ impl Parser<'_> {
         expression
     }
 
+    /// Parses a name, a literal, a struct, a list or an expression in parentheses. At any other
+    /// token, reports an error and skips to the next comma.
     fn operand(&mut self) -> Expression {
         match self.token.kind {
             T::Identifier => {
@@ -223,6 +229,7 @@ impl Parser<'_> {
         }))
     }
 
+    /// Wraps `operand` in `operand?` if a question mark comes next.
     fn optional(&mut self, operand: Expression) -> Expression {
         if !self.at(T::Option) {
             return operand;
@@ -241,6 +248,7 @@ impl Parser<'_> {
         }))
     }
 
+    /// Parses the selectors, indexes, calls and `...` that follow `operand`.
     fn primary_tail(&mut self, mut operand: Expression) -> Expression {
         let mut length = 0;
         loop {
@@ -261,11 +269,14 @@ impl Parser<'_> {
         }
     }
 
+    /// Parses `.name` or `."name"` after `operand`, and a `?` after that. A missing name is
+    /// reported and becomes `_`.
     fn selector(&mut self, operand: Expression) -> Expression {
         let period = self.place();
         self.comments.open();
         self.comments.set_position(1);
         self.next();
+
         let simple_string =
             self.token.text.starts_with('"') && !self.token.text.starts_with("\"\"");
         let name = match self.token.kind {
@@ -299,6 +310,7 @@ impl Parser<'_> {
                 })
             }
         };
+
         let span = self.span_from(operand.span().start);
         let comments = self.comments.reserve();
         let selector = Selector {
@@ -313,6 +325,7 @@ impl Parser<'_> {
         selector
     }
 
+    /// Parses `[index]`, `[index]?` or `[low:high]` after `operand`.
     fn index_or_slice(&mut self, operand: Expression) -> Expression {
         self.comments.open();
         self.comments.set_position(1);
@@ -331,6 +344,7 @@ impl Parser<'_> {
         }
         let close = self.place();
         self.expect(T::RightBracket);
+
         let span = self.span_from(operand.span().start);
         let comments = self.comments.reserve();
         let expression = match low {
@@ -386,6 +400,7 @@ impl Parser<'_> {
         }))
     }
 
+    /// Parses the `...` in `operand...`, which needs the experiment `explicitopen`.
     fn open_operator(&mut self, operand: Expression) -> Expression {
         let place = self.place();
         if !self.experiments.explicit_open && !self.accepts_any_version {

@@ -23,6 +23,7 @@ fn is_definition(name: &str) -> bool {
     name.starts_with('#') || name.starts_with("_#")
 }
 
+/// Moves the comments that were collected by node id into the tree.
 fn attach_comments(
     declarations: &mut [Declaration],
     mut comments: HashMap<u32, Vec<CommentGroup>>,
@@ -168,6 +169,7 @@ impl Parser<'_> {
         }))
     }
 
+    /// Parses `import "path"` or `import (…)`.
     fn import(&mut self) -> Declaration {
         self.comments.open();
         let start = self.token.start;
@@ -176,6 +178,7 @@ impl Parser<'_> {
         self.comments.open();
         self.next();
         self.comments.close_new();
+
         let mut specs = Vec::new();
         let mut open = None;
         let mut close = None;
@@ -186,6 +189,8 @@ impl Parser<'_> {
             while !self.at(T::RightParenthesis) && !self.at(T::EndOfFile) {
                 let before = self.token.start;
                 specs.push(self.import_spec());
+
+                // Make progress even if the import consumed nothing.
                 if self.token.start == before && !self.at(T::EndOfFile) {
                     self.next();
                 }
@@ -195,6 +200,7 @@ impl Parser<'_> {
         } else {
             specs.push(self.import_spec());
         }
+
         let span = self.span_from(start);
         if open.is_some() {
             self.expect_comma();
@@ -233,6 +239,7 @@ impl Parser<'_> {
         }
     }
 
+    /// Parses and validates an import's path. If the token is not a string, the path is `""`.
     fn import_path(&mut self) -> Literal {
         let span = self.token_span();
         let space = self.token.space;

@@ -42,6 +42,7 @@ impl Parser<'_> {
         }
     }
 
+    /// Parses a string with interpolations, as alternating pieces of text and expressions.
     pub(super) fn interpolation(&mut self) -> Interpolation {
         self.comments.open();
         self.comments.open_list();
@@ -51,6 +52,7 @@ impl Parser<'_> {
         let mut expressions = Vec::new();
         let mut more = true;
         let mut piece = self.piece();
+
         while more && !self.gave_up {
             // The parenthesis counts as a token of the piece.
             self.comments.set_position(1);
@@ -65,6 +67,8 @@ impl Parser<'_> {
             if !self.at(T::RightParenthesis) {
                 self.error_expected("')' at the end of the interpolation");
             }
+
+            // The lexer must read what follows the parenthesis as text, and not as tokens.
             self.peeked = None;
             let space = self.token.space;
             self.token = Token {
@@ -74,6 +78,7 @@ impl Parser<'_> {
             more = self.at(T::Interpolation);
             piece = self.piece();
         }
+
         self.comments.close(&piece.comments);
         pieces.push(piece);
         if pieces.len() == expressions.len() {
@@ -88,6 +93,7 @@ impl Parser<'_> {
             });
         }
         self.comments.close_list();
+
         let span = self.span_from(start);
         let interpolation = Interpolation {
             span,
@@ -116,6 +122,7 @@ impl Parser<'_> {
         }
     }
 
+    /// Parses a list, and notes whether line breaks separate its elements in place of commas.
     pub(super) fn list(&mut self) -> List {
         let open = self.place();
         self.next();
@@ -134,6 +141,7 @@ impl Parser<'_> {
             }
         }
         self.comments.close_list();
+
         if self.at(T::Ellipsis) {
             commas.push(self.token.after_comma);
             elements.push(self.list_ellipsis());
@@ -141,6 +149,7 @@ impl Parser<'_> {
                 self.skip_comma();
             }
         }
+
         let trailing_comma = self.token.after_comma;
         let close = self.expect_closing(T::RightBracket, "list literal");
         let without_commas = match commas.as_slice() {
@@ -174,6 +183,7 @@ impl Parser<'_> {
         }))
     }
 
+    /// Parses one element of a list, with its comma. Also returns whether more elements may follow.
     fn list_element(&mut self) -> (Expression, bool) {
         self.comments.open();
         let start = self.token.start;
@@ -206,6 +216,8 @@ impl Parser<'_> {
         (expression, more)
     }
 
+    /// Checks the separator after a list element, and returns whether more elements may follow.
+    /// Before language version 0.17, a line break does not replace the comma.
     fn list_comma(&mut self) -> bool {
         use super::super::experiments::LanguageVersion;
         if self.options.version < LanguageVersion::new(0, 17, 0) && self.token.is_line_break() {

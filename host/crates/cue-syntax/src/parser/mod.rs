@@ -157,6 +157,7 @@ impl<'a> Parser<'a> {
         parser
     }
 
+    /// The number of the line that contains `offset`, counted from 1.
     fn line(&self, offset: u32) -> u32 {
         self.line_starts.partition_point(|start| *start <= offset) as u32
     }
@@ -186,6 +187,8 @@ impl<'a> Parser<'a> {
         self.token.kind == kind
     }
 
+    /// Advances by one token, which may be a comment. After giving up, every token is the end of
+    /// the file.
     fn next_raw(&mut self) {
         if self.token.space != Space::Elided && !self.at(TokenKind::Comment) {
             self.last_end = self.token.end;
@@ -233,6 +236,8 @@ impl<'a> Parser<'a> {
             .map_or(TokenKind::EndOfFile, |token| token.kind)
     }
 
+    /// Consumes comments while each is at most `blank_lines` lines below the one before.
+    /// `previous_line` decides the group's leading whitespace. Returns the group and its last line.
     fn comment_group(&mut self, previous_line: u32, blank_lines: u32) -> (CommentGroup, u32) {
         let mut end_line = self.line(self.token.start);
         let space = match end_line.saturating_sub(previous_line) {
@@ -272,6 +277,8 @@ impl<'a> Parser<'a> {
         if !self.at(TokenKind::Comment) {
             return;
         }
+
+        // A comment on the line of the previous token is a group of its own.
         let mut previous_line = if is_first { 0 } else { self.line(previous) };
         let mut current_line = self.line(self.token.start);
         let mut group = None;
@@ -280,6 +287,7 @@ impl<'a> Parser<'a> {
             first.line = self.line(self.token.start) != end_line;
             group = Some(first);
         }
+
         let mut end_line = None;
         while self.at(TokenKind::Comment) {
             if let Some(group) = group.take() {
@@ -291,6 +299,8 @@ impl<'a> Parser<'a> {
             previous_line = current_line;
             current_line = self.line(self.token.start);
         }
+
+        // The last group is a doc comment if it ends directly above the next token.
         let Some(mut group) = group else {
             return;
         };
@@ -359,6 +369,8 @@ impl<'a> Parser<'a> {
         found.then_some(place)
     }
 
+    /// Consumes the closing bracket `kind`, and reports a line break before it as a missing comma.
+    /// `context` names the construct for that message.
     fn expect_closing(&mut self, kind: TokenKind, context: &str) -> Place {
         if !self.at(kind) && self.token.is_line_break() {
             let at = self.token.start;

@@ -48,6 +48,7 @@ impl<'a> Parser<'a> {
         }
     }
 
+    /// Stops parsing, by treating the rest of the input as the end of the file.
     pub(super) fn give_up(&mut self) {
         self.gave_up = true;
         self.peeked = None;
@@ -73,7 +74,8 @@ impl<'a> Parser<'a> {
         self.error_with_help(start, end, format!("expected {what}, found {found}"), help);
     }
 
-    /// Skips to the next comma after an error.
+    /// Skips to the next comma after an error. Stops at the same comma only a limited number of
+    /// times, so that the parser makes progress.
     pub(super) fn synchronise(&mut self) {
         loop {
             match self.token.kind {
@@ -95,6 +97,7 @@ impl<'a> Parser<'a> {
         }
     }
 
+    /// Takes all errors so far, in source order.
     pub(super) fn diagnostics(&mut self) -> Vec<Diagnostic> {
         self.take_lexical_errors();
         let mut errors = std::mem::take(&mut self.errors);

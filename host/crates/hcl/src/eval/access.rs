@@ -10,6 +10,7 @@ use crate::types::Type;
 use crate::value::{Marks, Refinement, Value};
 
 impl Evaluation<'_> {
+    /// Evaluates `root`, and applies the attribute, index and splat `steps` to the result.
     pub(super) fn traversal(&mut self, root: &Expression, steps: &[Step]) -> Value {
         let (value, taken) = match &root.kind {
             ExpressionKind::Variable(name) => self
@@ -17,15 +18,19 @@ impl Evaluation<'_> {
                 .unwrap_or_else(|error| (self.report(|| error), 0)),
             _ => (self.evaluate(root), 0),
         };
+
         let had_failed = std::mem::take(&mut self.failed);
         let value = self.follow_steps(value, steps.get(taken..).unwrap_or_default());
+
+        // Some references are mistakes that `try` and `can` must not hide. The scope says which.
         if self.failed
             && self.evaluator.is_caught.get()
             && let ExpressionKind::Variable(name) = &root.kind
             && self.locals.iter().all(|(local, _)| local != name)
             && let Some(mistake) = self.scope.mistake(&Reference::new(name, root.span, steps))
         {
-            // A result that is reused would hide it from an evaluation that takes this branch.
+            // Prevent reuse, which would hide the mistake from a later evaluation that takes this
+            // branch.
             self.evaluator.note_outside_call();
             if !self.is_skipped {
                 self.error.get_or_insert(mistake);
@@ -35,7 +40,8 @@ impl Evaluation<'_> {
         value
     }
 
-    /// The value, and how many steps it stands for.
+    /// Looks a reference up among the variables of `for`, and then in the scope. Returns the value,
+    /// and the number of the reference's steps that the lookup has already applied.
     pub(super) fn variable(&self, reference: &Reference<'_>) -> Result<(Value, usize), Diagnostic> {
         // The search only counts if names are very long, or very many.
         if self
@@ -55,6 +61,8 @@ impl Evaluation<'_> {
         }
     }
 
+    /// Applies `steps` to `value` in order. Each part inherits the marks of the value that contains
+    /// it.
     fn follow_steps(&mut self, mut value: Value, steps: &[Step]) -> Value {
         for step in steps {
             let budget = self.budget();
@@ -70,12 +78,15 @@ impl Evaluation<'_> {
             {
                 return Value::untyped();
             }
+
             let part = match &step.kind {
                 StepKind::Attribute(name) => self.attribute(&value, name, step.span),
                 StepKind::Index(key) => {
                     let key = self.evaluate(key);
                     let mut marks = key.marks();
-                    // Terraform loses this mark, although the result reveals something about the key.
+                    // Terraform drops the key's `sensitive` mark here, although the result reveals
+                    // something about the key. `concealed` hides the result without restricting its
+                    // use.
                     if matches!(value.ty(), Type::Object(_) | Type::Dynamic) {
                         marks.concealed = marks.hides();
                         marks.sensitive = false;
@@ -89,6 +100,7 @@ impl Evaluation<'_> {
         value
     }
 
+    /// Evaluates `value.name`.
     fn attribute(&mut self, value: &Value, name: &str, span: Span) -> Value {
         match value.ty() {
             _ if value.is_null() => self.fail(
@@ -114,12 +126,15 @@ impl Evaluation<'_> {
         }
     }
 
+    /// Looks `key` up in a map or an object, which may be unknown. The error for a missing key
+    /// quotes the key only if it cannot be secret.
     fn mapping_entry(&mut self, value: &Value, key: &str, key_marks: Marks, span: Span) -> Value {
         let found = match (value.as_mapping(), value.ty()) {
             (Some(entries), _) => entries.get(key).cloned(),
             (None, Type::Object(types)) => types.get(key).cloned().map(Value::unknown),
             (None, ty) => ty.element().cloned().map(Value::unknown),
         };
+
         let (code, lacks) = if matches!(value.ty(), Type::Map(_)) {
             ("hcl.key", "the map has no key")
         } else {
@@ -150,6 +165,7 @@ impl Evaluation<'_> {
         }
     }
 
+    /// Evaluates `value[key]`. The caller adds the marks of `value` and `key` to the result.
     fn index(&mut self, value: &Value, key: &Value, span: Span) -> Value {
         let any_element = || {
             value
@@ -158,6 +174,7 @@ impl Evaluation<'_> {
                 .cloned()
                 .map_or_else(Value::untyped, Value::unknown)
         };
+
         match value.ty() {
             _ if value.is_null() => self.fail("hcl.null", "null cannot be indexed", span),
             _ if key.is_null() => self.fail("hcl.null", "an index must not be null", span),
@@ -205,6 +222,8 @@ impl Evaluation<'_> {
         }
     }
 
+    /// Returns the element of a list or a tuple at a known `index`. An unknown tuple gives an
+    /// unknown value of that element's type.
     fn sequence_element(&mut self, value: &Value, index: &Value, span: Span) -> Value {
         let position = index
             .as_number()
@@ -222,6 +241,7 @@ impl Evaluation<'_> {
                 ty.parts().count(),
             ),
         };
+
         found.unwrap_or_else(|| {
             let reason = match position {
                 Some(position) => format!("it is {position}, and the length is {length}"),
@@ -237,7 +257,8 @@ impl Evaluation<'_> {
         })
     }
 
-    /// What is not a sequence counts as a tuple of one element, or of none if it is null.
+    /// Evaluates `value[*]` or `value.*`, applying `steps` to each element. A value that is not a
+    /// sequence counts as a tuple of one element, or as an empty tuple if it is null.
     fn splat(&mut self, value: &Value, steps: &[Step], span: Span) -> Value {
         let ty = value.ty();
         match (value.as_sequence(), ty) {
@@ -250,6 +271,8 @@ impl Evaluation<'_> {
             (Some(elements), Type::Tuple(_)) => {
                 Value::tuple(self.follow_steps_for_each(elements, value.marks(), steps))
             }
+
+            // There is no element to look at, so an unknown stand-in gives the result's type.
             (Some([]) | None, Type::List(element) | Type::Set(element)) => {
                 let element = self
                     .follow_steps(Value::unknown(Type::clone(element)), steps)
@@ -263,6 +286,8 @@ impl Evaluation<'_> {
                     },
                 )
             }
+
+            // A list or a set gives a list if all results have one type, and otherwise a tuple.
             (Some(elements), _) => {
                 let results = self.follow_steps_for_each(elements, value.marks(), steps);
                 let element = results
@@ -272,6 +297,8 @@ impl Evaluation<'_> {
                     .cloned();
                 Value::sequence(&element.map_or(Type::Dynamic, Type::list), results)
             }
+
+            // The type of an unknown tuple still tells the type of each element.
             (None, Type::Tuple(types)) => {
                 let elements: Vec<Value> = types.iter().cloned().map(Value::unknown).collect();
                 Value::unknown_not_null(
@@ -280,6 +307,8 @@ impl Evaluation<'_> {
                         .clone(),
                 )
             }
+
+            // A single value. If it may turn out to be null, even the result's length is unknown.
             (None, _) => {
                 let result = Value::tuple(self.follow_steps_for_each(
                     &[value.clone().unmarked()],
@@ -295,6 +324,8 @@ impl Evaluation<'_> {
         }
     }
 
+    /// Applies `steps` to each element of a collection that has `marks`. Stops early if the budget
+    /// runs out.
     fn follow_steps_for_each(
         &mut self,
         elements: &[Value],

@@ -27,30 +27,36 @@ const OPENTOFU_FUNCTIONS: &[&str] = &[
 ];
 
 impl Evaluation<'_> {
+    /// Evaluates a call of a built-in function, or of a function that the scope provides.
     pub(super) fn call(&mut self, call: &Call, span: Span) -> Value {
         if self.budget().scan_text(&call.name).is_err() {
             return Value::untyped();
         }
+
         let name = call.name.strip_prefix("core::").unwrap_or(&call.name);
         let function = functions::named(name);
         if let Some(reason) = self.prohibition(name, function, call) {
-            // OpenTofu lets a template call another.
+            // OpenTofu lets a template call another, so `try` must not catch this error.
             if self.place != EvaluationContext::Constant && self.place != EvaluationContext::Module
             {
                 self.budget().refuse(format!("`{name}` {reason}"));
             }
             return self.fail("hcl.call", format!("`{name}` {reason}"), call.name_span);
         }
+
+        // These functions take their arguments unevaluated.
         match name {
             "try" => return self.first_success(call, span),
             "can" => return self.succeeds(call, span),
             "convert" => return self.conversion(call, span),
             _ => {}
         }
+
         let Some(arguments) = self.arguments(&call.arguments, call.expands) else {
             return Value::untyped();
         };
         let marks: Marks = arguments.iter().map(Value::all_marks).collect();
+
         let result = match function {
             // The arguments may be the same as before even if they were found in another way.
             Some(function) if self.place == EvaluationContext::Module => {
@@ -90,6 +96,9 @@ impl Evaluation<'_> {
                 None => return self.report(|| no_such_function(call)),
             },
         };
+
+        // Point at the faulty argument. An index past the end comes from a last argument that `...`
+        // has expanded.
         result.unwrap_or_else(|failure| {
             let culprit = failure
                 .argument
@@ -109,6 +118,8 @@ impl Evaluation<'_> {
         })
     }
 
+    /// Returns the reason why this call is not allowed in the present context, if there is one. The
+    /// reason is worded to follow the function's name.
     fn prohibition(
         &self,
         name: &str,
@@ -139,8 +150,9 @@ impl Evaluation<'_> {
         }
     }
 
-    /// `None` if one of them fails, or if it is not known how many there are. The function is not
-    /// called then.
+    /// Evaluates the arguments of a call. If `expands` is set, the last one is followed by `...`
+    /// and is replaced with its elements. Returns `None` if an argument fails or their number is
+    /// unknown, in which case the function must not be called.
     pub(super) fn arguments(
         &mut self,
         expressions: &[Expression],

@@ -8,9 +8,12 @@ use crate::syntax::{Expression, For};
 use crate::types::Type;
 use crate::value::{Data, Marks, Name, Value};
 
+/// What the iterations of a `for` expression have produced so far.
 #[derive(Default)]
 struct ForResults {
+    /// The values, if the result is a tuple.
     elements: Vec<Value>,
+    /// The values for each key, if the result is an object.
     groups: BTreeMap<Name, Vec<Value>>,
     size: usize,
     marks: Marks,
@@ -18,6 +21,8 @@ struct ForResults {
 }
 
 impl Evaluation<'_> {
+    /// Evaluates `[for … : …]` to a tuple, or `{for … : … => …}` to an object. The whole result is
+    /// unknown if the collection, a condition or a key is.
     pub(super) fn comprehension(&mut self, each: &For) -> Value {
         let collection = self.evaluate(&each.collection);
         let ty = collection.ty();
@@ -28,6 +33,7 @@ impl Evaluation<'_> {
                 each.collection.span,
             );
         }
+
         let mut results = ForResults {
             marks: collection.marks(),
             is_unknown: !collection.is_known(),
@@ -70,6 +76,7 @@ impl Evaluation<'_> {
         value.marked(results.marks)
     }
 
+    /// Runs `inside` with the variables of `each` bound to `key` and `value`.
     fn with_loop_variables(
         &mut self,
         each: &For,
@@ -85,6 +92,7 @@ impl Evaluation<'_> {
         self.locals.truncate(outer);
     }
 
+    /// Evaluates the `if` clause of a `for`. A missing clause counts as true.
     fn condition(&mut self, each: &For) -> Value {
         each.condition.as_ref().map_or_else(
             || true.into(),
@@ -92,6 +100,8 @@ impl Evaluation<'_> {
         )
     }
 
+    /// Evaluates one iteration, whose variables are already bound, and adds its value to `results`
+    /// if the condition holds.
     fn run_iteration(&mut self, each: &For, results: &mut ForResults) {
         let condition = self.condition(each);
         results.marks |= condition.marks();
@@ -107,6 +117,8 @@ impl Evaluation<'_> {
         }
     }
 
+    /// Evaluates the key `expression` and the value of one iteration, and adds them to `results`. A
+    /// repeated key is an error unless `...` groups the values.
     fn add_entry(&mut self, each: &For, expression: &Expression, results: &mut ForResults) {
         let key = self.evaluate_as(expression, Type::String, "a key");
         results.marks |= key.marks();
@@ -114,6 +126,7 @@ impl Evaluation<'_> {
             results.is_unknown = true;
             return;
         };
+
         let value = self.evaluate(&each.value);
         self.add_size(&mut results.size, &value);
         let group = results.groups.entry(name.clone()).or_default();

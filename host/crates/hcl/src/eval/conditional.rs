@@ -9,6 +9,8 @@ use crate::types::{Type, convert, unify};
 use crate::value::Value;
 
 impl Evaluation<'_> {
+    /// Evaluates `condition ? then : otherwise`. Only the errors of the branch that is taken are
+    /// reported, but both branches contribute their types and marks.
     pub(super) fn conditional(&mut self, choice: &Conditional) -> Value {
         let condition = match self.evaluate(&choice.condition) {
             unknown if !unknown.is_known() => unknown,
@@ -28,6 +30,7 @@ impl Evaluation<'_> {
             ],
             None => self.undecided_branches(choice),
         };
+
         let Some(ty) = self.common_type(&then, &otherwise) else {
             return self.report(|| {
                 Diagnostic::error(
@@ -38,6 +41,7 @@ impl Evaluation<'_> {
                 .at(choice.otherwise.span, otherwise.describe())
             });
         };
+
         let marks = condition.marks() | then.marks() | otherwise.marks();
         let (result, span) = match taken {
             Some(true) => (then, choice.then.span),
@@ -57,17 +61,21 @@ impl Evaluation<'_> {
         converted.marked(marks)
     }
 
-    /// Evaluates both branches of an unknown condition. Their calls may read the files again in the
-    /// apply only if nothing is known about a branch, as when its file is missing. Otherwise the plan
-    /// could rely on what both have in common, such as a length or that they are not null.
+    /// Evaluates both branches of an unknown condition, without reporting their errors.
     fn undecided_branches(&mut self, choice: &Conditional) -> [Value; 2] {
         let evaluator = self.evaluator;
         let mut evaluate =
             || [&choice.then, &choice.otherwise].map(|branch| self.attempt(branch).value);
+
+        // A tentative call may read its files again during the apply.
         let file_uses = evaluator.file_uses.get();
         let was_tentative = evaluator.is_tentative.replace(true);
         let branches = evaluate();
         evaluator.is_tentative.set(was_tentative);
+
+        // That is safe only if nothing is known about one branch, as when its file is missing.
+        // Otherwise the plan could rely on what both branches have in common, such as a length, so
+        // they are evaluated again, this time not tentatively.
         let reveals_nothing = branches
             .iter()
             .any(|branch| branch.is_untyped() && !branch.bounds().not_null);
@@ -78,6 +86,8 @@ impl Evaluation<'_> {
         }
     }
 
+    /// The type of a conditional whose branches are `a` and `b`. An untyped null takes the type of
+    /// the other branch. Returns `None` if there is no common type, or the budget runs out.
     fn common_type(&self, a: &Value, b: &Value) -> Option<Type> {
         match (a.ty(), b.ty()) {
             (Type::Dynamic, other) if a.is_null() => Some(other.clone()),
@@ -93,7 +103,7 @@ impl Evaluation<'_> {
     }
 }
 
-/// What is known of a value that is one of two.
+/// Returns a value of type `ty` that stands for "`a` or `b`", and keeps what is true of both.
 fn either(a: &Value, b: &Value, ty: Type) -> Value {
     if a.is_null() && b.is_null() {
         return Value::null(ty);

@@ -8,8 +8,8 @@ use crate::types::Constraint;
 use crate::value::Value;
 
 impl Evaluation<'_> {
-    /// As in Terraform, the result has the marks of all parts, and nothing but its type is known
-    /// about an unknown one.
+    /// Evaluates `convert(value, type)`. As in Terraform, the result has the marks of all parts of
+    /// the value, and an unknown value loses everything that was known about it.
     pub(super) fn conversion(&mut self, call: &Call, span: Span) -> Value {
         let ([argument, ty], false) = (call.arguments.as_slice(), call.expands) else {
             return self.fail("hcl.call", "`convert` takes a value and a type", span);
@@ -26,6 +26,7 @@ impl Evaluation<'_> {
             }
             Err(error) => return self.report(|| error),
         };
+
         let arguments = self.arguments(std::slice::from_ref(argument), false);
         let Some(value) = arguments.and_then(|mut values| values.pop()) else {
             return Value::untyped();

@@ -9,6 +9,7 @@ use crate::types::Type;
 use crate::value::Value;
 
 impl Evaluation<'_> {
+    /// Evaluates an argument of `try` or `can` without reporting its error.
     fn catch(&mut self, argument: &Expression) -> Attempt {
         let outer = self.evaluator.is_caught.replace(true);
         let attempt = self.attempt(argument);
@@ -16,12 +17,13 @@ impl Evaluation<'_> {
         attempt
     }
 
-    /// A result with unknown parts might still fail, so nothing is known about it. If all arguments
-    /// fail, the last error is reported.
+    /// Evaluates `try(…)`: the first argument that does not fail. If all fail, the last error is
+    /// reported. A result with unknown parts might still fail later, so it becomes wholly unknown.
     pub(super) fn first_success(&mut self, call: &Call, span: Span) -> Value {
         let Some((last, others)) = call.arguments.split_last() else {
             return self.fail("hcl.call", "`try` needs an argument", span);
         };
+
         let mut rest = call.arguments.iter();
         let found = rest
             .by_ref()
@@ -37,6 +39,7 @@ impl Evaluation<'_> {
             }
             None => self.evaluate_last_fallback(last, call.expands),
         };
+
         if value.is_wholly_known() {
             value
         } else {
@@ -44,7 +47,9 @@ impl Evaluation<'_> {
         }
     }
 
-    /// Terraform 1.11 would have gone on to the other arguments.
+    /// Handles an argument of `try` that gave `value` but fails in Terraform 1.11, which would have
+    /// gone on to the arguments in `rest`. Stops the evaluation if that gives a different value. If
+    /// all of `rest` fail too, passes `leniency` on to an enclosing `try` or `can`.
     fn compare_with_fallback(
         &mut self,
         value: &Value,
@@ -67,10 +72,13 @@ impl Evaluation<'_> {
         }
     }
 
+    /// Stops the evaluation because versions of Terraform disagree about the result.
     fn refuse_ambiguity(&self, leniency: &str) {
         self.budget().refuse(format!("the result depends on the version of Terraform, because 1.11 catches an error here: {leniency}"));
     }
 
+    /// Evaluates the last argument of `try`, whose error is reported. With `...`, the result is the
+    /// argument's first element.
     fn evaluate_last_fallback(&mut self, last: &Expression, expands: bool) -> Value {
         match self
             .arguments(std::slice::from_ref(last), expands)
@@ -81,6 +89,8 @@ impl Evaluation<'_> {
         }
     }
 
+    /// Evaluates `can(…)`. The result is unknown if the argument has unknown parts, which might
+    /// still fail.
     pub(super) fn succeeds(&mut self, call: &Call, span: Span) -> Value {
         let (value, failed) = match (call.arguments.as_slice(), call.expands) {
             ([argument], false) => {

@@ -11,14 +11,15 @@ use crate::syntax::{Expression, Operator};
 use crate::types::{Type, convert};
 use crate::value::Value;
 
-/// `None` if the operand is unknown.
+/// The truth of an operand, where null counts as false. `None` if the operand is unknown.
 fn as_bool(operand: &Value) -> Option<bool> {
     operand.as_bool().or(operand.is_null().then_some(false))
 }
 
 impl Evaluation<'_> {
-    /// Describing an error is costly, so those that a later operand may drop are described only in
-    /// a second pass, if the first one has failed.
+    /// Evaluates a chain of binary operators. Describing an error is costly, and a later operand of
+    /// `&&` or `||` may drop it. So such a chain is first evaluated quietly, and again with
+    /// descriptions only if it has failed.
     pub(super) fn operation(
         &mut self,
         first: &Expression,
@@ -30,6 +31,7 @@ impl Evaluation<'_> {
         {
             return self.apply_operators(first, rest);
         }
+
         let was_quiet = replace(&mut self.quiet, true);
         let had_failed = take(&mut self.failed);
         let mut value = self.apply_operators(first, rest);
@@ -42,7 +44,9 @@ impl Evaluation<'_> {
         value
     }
 
-    /// An operand that is `decisive` is the result. `self.failed` says whether `left` has failed.
+    /// Evaluates `left || right` if `decisive` is true, and `left && right` if it is false: an
+    /// operand that equals `decisive` decides the result. `span` is that of `left`, and on entry
+    /// `self.failed` says whether `left` has failed.
     pub(super) fn logical_operation(
         &mut self,
         decisive: bool,
@@ -57,12 +61,15 @@ impl Evaluation<'_> {
             return Value::from(decisive)
                 .marked(first.marks() | self.evaluate_skipped_operand(right).marks());
         }
+
+        // An operand has "failed" if its evaluation did, and is "invalid" if it is not a bool.
         let is_left_invalid = take(&mut self.failed);
         let second = self.evaluate(right);
         let right_failed = take(&mut self.failed);
         let second = self.bool_operand(&second, right.span);
         let is_invalid = is_left_invalid || self.failed;
 
+        // One operand's failure is dropped if the other decides the result, or may yet do so.
         let result = as_bool(&second).filter(|second| *second == decisive || first.is_known());
         let is_overruled = if left_failed {
             !right_failed && result == Some(decisive)
@@ -77,6 +84,7 @@ impl Evaluation<'_> {
         } else {
             self.failed = left_failed || right_failed || is_invalid;
         }
+
         // `||` accepts null only next to an operand that is, or may become, true.
         if decisive && result == Some(false) {
             self.convert_required(&first, Type::Bool, OPERAND, span);
@@ -85,7 +93,8 @@ impl Evaluation<'_> {
         bool_or_unknown(result).marked(first.marks() | second.marks())
     }
 
-    /// A boolean, which may be null or unknown.
+    /// Converts an operand of `&&` or `||` to a bool, which may be unknown. Null is accepted only
+    /// when following Terraform 1.15.
     fn bool_operand(&mut self, value: &Value, span: Span) -> Value {
         if value.is_null() && self.evaluator.follows_1_15() {
             value.clone()
@@ -94,7 +103,8 @@ impl Evaluation<'_> {
         }
     }
 
-    /// Evaluates a right operand that cannot change the result.
+    /// Evaluates a right operand that cannot change the result, for its marks. Records a leniency
+    /// if Terraform 1.11, which evaluates both sides, would have failed.
     fn evaluate_skipped_operand(&mut self, right: &Expression) -> Value {
         let skipped = self.attempt_skipped(right);
         let fails_in_1_11 = skipped.failed || skipped.leniency.is_some() || skipped.value.is_null();

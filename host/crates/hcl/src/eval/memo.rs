@@ -20,12 +20,14 @@ const RESULTS_PER_SITE: usize = 16;
 #[derive(Default)]
 pub struct Memo(RefCell<BTreeMap<Site, VecDeque<MemoEntry>>>);
 
+/// A result, with everything that decides whether it can be reused.
 struct MemoEntry {
     inputs: Vec<Value>,
     value: Value,
-    /// The files that it was computed from, if it used any.
+    /// The state of the files that the value was computed from, if it used any.
     view: Option<FileView>,
-    /// If so, the host has to be asked again before a result from files is really used.
+    /// Whether the value was computed under an unknown condition. If it used files, the host has to
+    /// be asked again before the value is really used.
     was_tentative: bool,
     /// See [`Evaluator::leniency`].
     leniency: Option<&'static str>,
@@ -36,6 +38,7 @@ impl Memo {
         self.0.borrow().contains_key(&site)
     }
 
+    /// Removes and returns the entry of `site` whose inputs are identical to `inputs`.
     fn take(&self, site: Site, inputs: &[Value]) -> Option<MemoEntry> {
         let mut sites = self.0.borrow_mut();
         let entries = sites.get_mut(&site)?;
@@ -50,6 +53,7 @@ impl Memo {
         entries.remove(position)
     }
 
+    /// Stores the most recently used entry of `site`, and drops the oldest if there are too many.
     fn put(&self, site: Site, entry: MemoEntry) {
         let mut sites = self.0.borrow_mut();
         let entries = sites.entry(site).or_default();
@@ -59,7 +63,8 @@ impl Memo {
 }
 
 impl Evaluator<'_> {
-    /// The result of `compute`, which may depend only on the site and on `inputs`.
+    /// Returns the result of `compute`, or an earlier result for the same `site` and `inputs`.
+    /// `compute` must depend on nothing else.
     pub(crate) fn reusing<E>(
         &self,
         site: Site,
@@ -69,7 +74,8 @@ impl Evaluator<'_> {
         self.reusing_in(&mut (), site, |()| Some(inputs.to_vec()), |()| compute())
     }
 
-    /// Like [`Evaluator::reusing`], for inputs that are only worth finding at a costly site.
+    /// Like [`Evaluator::reusing`], but calls `find_inputs` only at a site that has proved costly.
+    /// `context` is the state that both closures need.
     fn reusing_in<C, E>(
         &self,
         context: &mut C,
@@ -80,6 +86,9 @@ impl Evaluator<'_> {
         let Some(memo) = self.memo else {
             return compute(context);
         };
+
+        // A result from files is valid only for the same view of them, and a tentative one only in
+        // another tentative evaluation.
         let inputs = memo.has(site).then(|| find_inputs(context)).flatten();
         if let Some(entry) = inputs.as_ref().and_then(|inputs| memo.take(site, inputs))
             && (entry.view.is_none()
@@ -95,6 +104,7 @@ impl Evaluator<'_> {
             return Ok(value);
         }
 
+        // Compare the counters before and after, to learn what the computation depends on.
         let work = self.work();
         let outside_calls = self.outside_calls.get();
         let file_uses = self.file_uses.get();
@@ -102,6 +112,8 @@ impl Evaluator<'_> {
         let result = compute(context);
         let leniency = self.leniency.get();
         self.leniency.set(leniency.or(earlier));
+
+        // Keep a result only if it was costly and would be the same next time.
         if let Ok(value) = &result
             && self.work() - work >= MINIMUM_WORK
             && self.outside_calls.get() == outside_calls
@@ -154,6 +166,8 @@ impl Evaluation<'_> {
         value
     }
 
+    /// Lists the values that `expression` depends on, as its key in the memo. Returns `None` if a
+    /// reference cannot be resolved or the budget runs out.
     fn inputs(&self, expression: &Expression) -> Option<Vec<Value>> {
         let uses = ExpressionUses::of(expression);
         self.budget().spend(uses.size / 4).ok()?;
@@ -164,8 +178,9 @@ impl Evaluation<'_> {
         inputs.collect::<Option<Vec<_>>>().map(Vec::into_flattened)
     }
 
-    /// Follows attributes as far as they exist, since `a.b` may be the same although `a` is not.
-    /// Returns the value and the number of steps that lead to it.
+    /// Resolves a reference for the memo's key. Follows attributes as far as they exist, since
+    /// `a.b` may be unchanged although `a` is not. Returns the value and the number of steps that
+    /// led to it.
     fn input(&self, reference: &Reference<'_>) -> Option<[Value; 2]> {
         let (mut value, mut taken) = self.variable(reference).ok()?;
         while let Some(part) = reference

@@ -47,11 +47,13 @@ pub struct Evaluator<'h> {
     largest_map_for_suggestions: usize,
     pub(crate) budget: Budget,
     pub(crate) caches: Caches,
-    /// Whether it is in a branch of a condition that is unknown.
+    /// Whether the evaluation is in a branch of a condition that is unknown.
     pub(crate) is_tentative: Cell<bool>,
     /// Whether `try` or `can` would catch an error.
     pub(crate) is_caught: Cell<bool>,
-    /// An error of Terraform 1.11 that the present attempt has passed over, and how to avoid it.
+    /// Set when the present attempt has accepted something that fails in Terraform 1.11. The text
+    /// tells the user what, and how to avoid it. `try` and `can` check this, because their result
+    /// would then depend on the version.
     pub(crate) leniency: Cell<Option<&'static str>>,
 }
 
@@ -102,6 +104,8 @@ impl<'h> Evaluator<'h> {
         self
     }
 
+    /// Returns the host for a question whose answer may change, which prevents the reuse of the
+    /// results being computed.
     pub(crate) fn host(&self) -> &'h dyn Host {
         self.note_outside_call();
         self.host
@@ -113,15 +117,19 @@ impl<'h> Evaluator<'h> {
         !self.is_caught.get() || self.has(Revision::ShortCircuits)
     }
 
+    /// Asks the host whether the followed release of Terraform or OpenTofu has `revision`.
     pub(crate) fn has(&self, revision: Revision) -> bool {
         self.host().has(revision, self.is_caught.get())
     }
 
-    /// Whether an error would be hidden, although it might not be one in the program that is followed.
+    /// Whether `try` or `can` would catch the error for an unknown function, although the followed
+    /// release may have that function.
     fn may_hide_function(&self) -> bool {
         self.is_caught.get() && self.has(Revision::UnknownFunctions)
     }
 
+    /// Returns the host for a question about files, which ties the results being computed to the
+    /// present [`Host::view`].
     pub(crate) fn files(&self) -> &'h dyn Host {
         self.note_file_use();
         self.host
@@ -137,6 +145,7 @@ impl<'h> Evaluator<'h> {
         self.outside_calls.set(self.outside_calls.get() + 1);
     }
 
+    /// Evaluates an expression of a module, and returns its value or its first error.
     pub fn evaluate(
         &self,
         expression: &Expression,
@@ -189,12 +198,16 @@ impl<'h> Evaluator<'h> {
         self.budget.spent()
     }
 
+    /// Evaluates an expression with fresh local state. If a limit stops the evaluation, the budget
+    /// stays stopped.
     pub(crate) fn run(
         &self,
         expression: &Expression,
         scope: &dyn Scope,
         place: EvaluationContext,
     ) -> Result<Value, Diagnostic> {
+        // Resolve all references first, so that a bad one is an error even inside `try` or in a
+        // branch that is not taken.
         if place != EvaluationContext::Constant {
             let uses = ExpressionUses::of(expression);
             // If this is too much, the first step of the evaluation stops it.
@@ -204,6 +217,7 @@ impl<'h> Evaluator<'h> {
                     .try_for_each(|reference| scope.resolve(reference).map(drop))?;
             }
         }
+
         let mut run = Evaluation {
             evaluator: self,
             scope,
@@ -224,7 +238,8 @@ impl<'h> Evaluator<'h> {
         }
     }
 
-    /// Reports a stop in place of the result, and lets the next evaluation start afresh.
+    /// Returns `result`, unless the budget has stopped the evaluation. Then returns the reason for
+    /// the stop, and clears it so that the next evaluation can run.
     fn report_stop<T>(&self, result: Result<T, Diagnostic>, span: Span) -> Result<T, Diagnostic> {
         if !self.budget.is_stopped() {
             return result;
@@ -238,7 +253,8 @@ impl<'h> Evaluator<'h> {
     }
 }
 
-/// `marks` are those of the values that the failure is about.
+/// Turns a failure into a diagnostic at `span`. `marks` are those of the values that the failure is
+/// about. If there are any, the reason is left out because it may quote a secret.
 fn diagnose(code: &str, subject: &str, failure: Failure, marks: Marks, span: Span) -> Diagnostic {
     match failure.cause {
         _ if marks.any() => Diagnostic::error(code, subject)
@@ -267,14 +283,18 @@ struct Evaluation<'r> {
     place: EvaluationContext,
     /// The variables of `for`, with the innermost last.
     locals: Vec<(Name, Value)>,
-    /// The marks of the collections that those come from. The variables do not carry them.
+    /// The marks of the collections that the enclosing `for`s and splats iterate over. Their
+    /// elements do not carry these marks, but messages must not quote them.
     enclosing_marks: Marks,
     /// Whether an error would be dropped, so that nobody has to describe it.
     quiet: bool,
-    /// Whether it is in a branch that is not taken.
+    /// Whether the evaluation is in a branch that is not taken.
     is_skipped: bool,
+    /// Whether an error has occurred, even one that was not described.
     failed: bool,
+    /// The first error that was described.
     error: Option<Diagnostic>,
+    /// The innermost expression at which the budget stopped the evaluation.
     stopped_at: Option<Span>,
 }
 
@@ -283,6 +303,8 @@ impl<'r> Evaluation<'r> {
         &self.evaluator.budget
     }
 
+    /// Evaluates a subexpression within the budget. After an error, sets `self.failed` and returns
+    /// a stand-in to go on with.
     fn evaluate(&mut self, expression: &Expression) -> Value {
         let budget = self.budget();
         if budget.spend(1).is_ok() && !budget.is_stopped() {
@@ -298,6 +320,7 @@ impl<'r> Evaluation<'r> {
         Value::untyped()
     }
 
+    /// Evaluates an expression according to its kind.
     fn dispatch(&mut self, expression: &Expression) -> Value {
         match &expression.kind {
             ExpressionKind::Literal(value) => value.clone(),
@@ -327,6 +350,8 @@ impl<'r> Evaluation<'r> {
         }
     }
 
+    /// Evaluates an expression without reporting its error. The failure and any leniency go into
+    /// the result, and do not affect the enclosing evaluation.
     fn attempt(&mut self, expression: &Expression) -> Attempt {
         let leniency = self.evaluator.leniency.take();
         let was_quiet = std::mem::replace(&mut self.quiet, true);
@@ -381,8 +406,8 @@ impl<'r> Evaluation<'r> {
         self.report(|| diagnose(code, subject, failure, marks, span))
     }
 
-    /// Converts a value that must not be null. After an error, the result is an unknown of the
-    /// type.
+    /// Converts a value that must not be null to `ty`. `role` names the value in messages, as in
+    /// "the condition". After an error, the result is an unknown value of that type.
     fn convert_required(&mut self, value: &Value, ty: Type, role: &str, span: Span) -> Value {
         if value.is_null() {
             self.fail("hcl.null", format!("{role} must not be null"), span);
@@ -401,6 +426,8 @@ impl<'r> Evaluation<'r> {
         Value::unknown(ty).marked(value.marks())
     }
 
+    /// Evaluates an expression that must not be null, and converts it to `ty`. `role` names the
+    /// expression in messages.
     fn evaluate_as(&mut self, expression: &Expression, ty: Type, role: &str) -> Value {
         let value = self.evaluate(expression);
         self.convert_required(&value, ty, role, expression.span)

@@ -34,7 +34,7 @@ impl Evaluation<'_> {
         bool_or_unknown(operand.as_bool().map(|value| !value)).marked(operand.marks())
     }
 
-    /// Applies the operators from left to right.
+    /// Evaluates `first`, and applies each operator with its right operand from left to right.
     pub(super) fn apply_operators(
         &mut self,
         first: &Expression,
@@ -63,6 +63,7 @@ impl Evaluation<'_> {
         left
     }
 
+    /// Evaluates `left == right` if `wanted` is true, and `left != right` otherwise.
     fn equality(&mut self, wanted: bool, left: &Value, right: &Expression) -> Value {
         let right = self.evaluate(right);
         let is_paid = left.is_null()
@@ -77,6 +78,7 @@ impl Evaluation<'_> {
             .marked(left.all_marks() | right.all_marks())
     }
 
+    /// Converts `left`, which is at `span`, to a number, and evaluates `right` as one.
     fn number_operands(&mut self, left: &Value, span: Span, right: &Expression) -> (Value, Value) {
         (
             self.convert_required(left, Type::Number, OPERAND, span),
@@ -84,6 +86,8 @@ impl Evaluation<'_> {
         )
     }
 
+    /// Evaluates `<`, `<=`, `>` or `>=`, for which `holds` tests the ordering. Unknown numbers can
+    /// be compared if their bounds do not overlap.
     fn comparison(
         &mut self,
         holds: fn(Ordering) -> bool,
@@ -103,6 +107,8 @@ impl Evaluation<'_> {
         bool_or_unknown(order.map(holds)).marked(left.marks() | right.marks())
     }
 
+    /// Applies `compute` to `left`, which is at `span`, and `right`. The result is an unknown
+    /// number if an operand is unknown or the operation fails.
     fn arithmetic(
         &mut self,
         compute: fn(&Number, &Number) -> Result<Number>,

@@ -14,8 +14,8 @@ pub trait Scope {
     /// taken.
     fn resolve(&self, reference: &Reference<'_>) -> Result<(Value, usize), Diagnostic>;
 
-    /// Called for a reference that has failed within `try` or `can`. If it returns an error, that is
-    /// not caught.
+    /// Called for a reference that has failed within `try` or `can`. An error that this method
+    /// returns is not caught.
     #[doc(hidden)]
     fn mistake(&self, _reference: &Reference<'_>) -> Option<Diagnostic> {
         None

@@ -8,6 +8,8 @@ use crate::types::Type;
 use crate::value::{Data, Entries, Marks, Value};
 
 impl Evaluation<'_> {
+    /// Evaluates the expressions in order. Stops early if their values together exceed the size
+    /// limit, or the evaluation is stopped.
     pub(super) fn evaluate_all(&mut self, expressions: &[Expression]) -> Vec<Value> {
         let mut size = 0;
         expressions
@@ -18,6 +20,8 @@ impl Evaluation<'_> {
             .collect()
     }
 
+    /// Evaluates an object literal, which is unknown if any key is. With `may_repeat`, a repeated
+    /// key replaces the earlier entry instead of being an error.
     pub(super) fn object(&mut self, items: &[Item], may_repeat: bool) -> Value {
         let mut entries = Entries::new();
         let mut marks = Marks::NONE;
@@ -51,6 +55,7 @@ impl Evaluation<'_> {
         .marked(marks)
     }
 
+    /// Evaluates the key of an object's item to a string. A bare name stands for itself.
     fn key(&mut self, key: &Expression) -> Value {
         match &key.kind {
             ExpressionKind::Variable(name) => Value::string(name),

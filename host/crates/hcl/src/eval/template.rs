@@ -16,6 +16,8 @@ struct JoinedText {
 }
 
 impl Evaluation<'_> {
+    /// Joins the values of `parts` to a string. If one is unknown, the result is an unknown string
+    /// that starts with the text before it.
     pub(super) fn template(&mut self, parts: &[Expression]) -> Value {
         let mut joined = JoinedText::default();
         for part in parts {
@@ -30,6 +32,7 @@ impl Evaluation<'_> {
         .marked(joined.marks)
     }
 
+    /// Evaluates a `%{for}` directive, and joins its results to a string.
     pub(super) fn repetition(&mut self, each: &For) -> Value {
         let parts = self.comprehension(each);
         let mut joined = JoinedText {
@@ -48,6 +51,8 @@ impl Evaluation<'_> {
         .marked(joined.marks)
     }
 
+    /// Converts `part` to a string and appends it. From the first part that is unknown or exceeds
+    /// the budget, only marks are collected.
     fn append(&mut self, joined: &mut JoinedText, part: &Value, span: Span) {
         joined.marks |= part.marks();
         let part = if part.is_known() {

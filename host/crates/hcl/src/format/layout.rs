@@ -89,6 +89,8 @@ struct Draft {
 }
 
 impl Draft {
+    /// Appends the tokens of line number `line`, with tab stops for its indentation, its aligned
+    /// `=` and its aligned comment.
     fn add_line(&mut self, line: usize, indentation: usize, tokens: &[Token]) {
         let equals = aligned_equals(tokens);
         let comment = aligned_comment(tokens);
@@ -150,6 +152,7 @@ impl Draft {
         }
     }
 
+    /// Inserts the padding at each stop. Returns `None` if the result would be too large to parse.
     fn finish(self) -> Option<String> {
         let padding = self.stops.iter().map(|stop| stop.padding);
         let size = padding.fold(self.text.len(), usize::saturating_add);
@@ -168,7 +171,8 @@ impl Draft {
     }
 }
 
-/// The first `=` is aligned if the brackets after it balance: `a = [1]`, but not `a = [` or `a = 1 }`.
+/// The first `=` is aligned if the brackets after it balance: `a = [1]`, but not `a = [` or `a = 1
+/// }`.
 fn aligned_equals(line: &[Token]) -> Option<usize> {
     let index = line
         .iter()

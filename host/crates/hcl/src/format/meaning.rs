@@ -7,6 +7,7 @@ use super::rewrite::{BodyPosition, implied_element};
 use crate::limits::with_stack;
 use crate::syntax::{Attribute, Block, Body, Expression, ExpressionKind, For, Step, StepKind};
 
+/// Whether a file means the same after formatting as before.
 pub(super) fn is_same(old: &Body, new: &Body) -> bool {
     same_body(old, new, BodyPosition::File)
 }
@@ -41,6 +42,7 @@ fn same_attribute(old: &Attribute, new: &Attribute, place: BodyPosition) -> bool
         }
 }
 
+/// Removes any parentheses and `"${…}"` around a whole expression.
 fn without_wrappers(mut expression: &Expression) -> &Expression {
     while let ExpressionKind::Interpolation(inner) | ExpressionKind::Parentheses(inner) =
         &expression.kind
@@ -67,6 +69,7 @@ fn is_current_type(old: &Expression, new: &Expression) -> bool {
     }
 }
 
+/// Whether two expressions are equal except for their spans.
 fn same(old: &Expression, new: &Expression) -> bool {
     use ExpressionKind::*;
 

@@ -74,7 +74,8 @@ fn find_edits<'t>(body: &Body, tokens: &Tokens<'t>) -> HashMap<usize, TokenEdit<
     edits
 }
 
-/// Labels are quoted, and comments before them go: `b /* c */ x {}` becomes `b "x" {}`.
+/// Returns the edit for a block's labels, if it has any. Labels are quoted, and comments before
+/// them go: `b /* c */ x {}` becomes `b "x" {}`.
 fn edit_labels<'t>(block: &Block, tokens: &Tokens<'t>) -> Option<TokenEdit<'t>> {
     let end = block.labels.last()?.span.end;
     let quoted = block.labels.iter().flat_map(|label| {
@@ -90,7 +91,8 @@ fn edit_labels<'t>(block: &Block, tokens: &Tokens<'t>) -> Option<TokenEdit<'t>> 
     })
 }
 
-/// A label keeps escapes only for syntax and for what is invisible: `\u0041\u00A0` becomes `A\u00a0`.
+/// Escapes a label for writing in quotes. Only syntax and invisible characters are escaped, so
+/// `\u0041\u00A0` becomes `A\u00a0`.
 fn escaped(label: &str) -> String {
     let mut text = String::new();
     for c in label.chars() {
@@ -105,7 +107,8 @@ fn escaped(label: &str) -> String {
     text.replace("${", "$${").replace("%{", "%%{")
 }
 
-/// Terraform also escapes what is newer than Unicode 15.0, such as `\u2ffc`.
+/// Whether a character of a label is written without an escape. Terraform also escapes what is
+/// newer than Unicode 15.0, such as `\u2ffc`.
 fn is_visible(c: char) -> bool {
     static VISIBLE: LazyLock<Option<Regex>> =
         LazyLock::new(|| Regex::new(r"[\p{Age=15.0}--\p{Other}--\p{Separator}]").ok());
@@ -114,6 +117,7 @@ fn is_visible(c: char) -> bool {
         .is_some_and(|visible| visible.is_match(c.encode_utf8(&mut [0; 4])))
 }
 
+/// Returns the edit that updates a variable's type or unwraps an interpolation, if either applies.
 /// Only a whole value is rewritten: `a = "${x}"`, but not `a = ["${x}"]`.
 fn edit_value<'t>(
     attribute: &Attribute,
@@ -136,7 +140,8 @@ fn edit_value<'t>(
     Some(TokenEdit { old, new })
 }
 
-/// `list` means `list(any)`, and `"list"` means `list(string)`. There is no such rule for `"set"`.
+/// The element type that an outdated collection type implies. `list` means `list(any)`, and
+/// `"list"` means `list(string)`. There is no such rule for `"set"`.
 pub(super) fn implied_element(name: &str, is_quoted: bool) -> Option<&'static str> {
     match (name, is_quoted) {
         ("list" | "map" | "set", false) => Some("any"),
@@ -145,7 +150,8 @@ pub(super) fn implied_element(name: &str, is_quoted: bool) -> Option<&'static st
     }
 }
 
-/// A collection gains its element type, and `"string"` loses its quotes. `"number"` keeps them.
+/// Returns the current spelling of a variable's type, or `None` to leave it as it is. A collection
+/// gains its element type, and `"string"` loses its quotes. `"number"` keeps them.
 fn current_type<'t>(value: &[Token<'t>]) -> Option<Vec<Token<'t>>> {
     let name = match value {
         [name] => name,

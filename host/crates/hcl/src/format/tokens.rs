@@ -130,6 +130,7 @@ const SYMBOLS: &[(&str, TokenKind)] = &[
     ("||", TokenKind::Operator),
 ];
 
+/// Splits a file that the parser has accepted into tokens.
 pub(super) fn split(text: &str) -> Tokens<'_> {
     let mut tokens = Tokens::default();
     let mut open = Vec::new();
@@ -155,6 +156,7 @@ pub(super) fn split(text: &str) -> Tokens<'_> {
                 }
             },
         };
+
         // Taking at least one character ensures progress, whatever the text is.
         let (token, after) = rest.split_at(rest.ceil_char_boundary(length.max(1)));
         match kind {
@@ -172,6 +174,7 @@ pub(super) fn split(text: &str) -> Tokens<'_> {
             }
             _ => {}
         }
+
         tokens.starts.push(text.len() - rest.len());
         tokens.all.push(Token::new(kind, token));
         rest = after;
@@ -201,6 +204,7 @@ fn in_code(text: &str) -> (TokenKind, usize) {
     }
 }
 
+/// The kind and the length of the first token, inside a quoted string.
 fn in_quotes(text: &str) -> (TokenKind, usize) {
     if text.starts_with('"') {
         (TokenKind::CloseQuote, 1)
@@ -209,7 +213,8 @@ fn in_quotes(text: &str) -> (TokenKind, usize) {
     }
 }
 
-/// `marker` is given at the start of a line, which is where the heredoc can end.
+/// The kind and the length of the first token, inside a heredoc. `marker` is given at the start of
+/// a line, which is where the heredoc can end.
 fn in_heredoc(text: &str, marker: Option<&str>) -> (TokenKind, usize) {
     match marker.and_then(|marker| text.lines().next().filter(|line| line.trim() == marker)) {
         Some(line) => (TokenKind::CloseHeredoc, line.len()),

@@ -10,16 +10,20 @@ use crate::number::Number;
 use crate::types::{Type, convert, unify};
 use crate::value::{Entries, Value};
 
+/// The prepared arguments of a call, and its context. The accessors take an argument's index, and
+/// blame that argument if it has the wrong type.
 pub(super) struct Arguments<'a> {
     pub(super) values: Vec<Value>,
     pub(super) evaluator: &'a Evaluator<'a>,
     /// The whole call.
     pub(super) span: Span,
+    /// Whether the result will be marked as ephemeral because of an argument.
     pub(super) is_ephemeral: bool,
-    /// Which files it sees.
+    /// Which state of the files the call sees.
     pub(super) moment: Moment,
 }
 
+/// A failure that blames the argument at `index`.
 pub(super) fn invalid(index: usize, message: impl Into<String>) -> Failure {
     Failure::new(message).in_argument(index)
 }
@@ -38,8 +42,9 @@ impl Arguments<'_> {
         self.evaluator.files()
     }
 
-    /// Chooses between the result of earlier releases and Terraform's. The host may store a hash
-    /// of what it is asked about, so it is not asked about an ephemeral value.
+    /// Returns `corrected`, which is Terraform's result, unless the host says that objects were
+    /// made from the `earlier` result of older releases of pravo. The host may store a hash of
+    /// both, so it is not asked about an ephemeral value.
     pub(super) fn corrected<T: PartialEq + ToString>(&self, earlier: T, corrected: T) -> T {
         let is_kept = earlier != corrected
             && !self.is_ephemeral
@@ -96,21 +101,21 @@ impl Arguments<'_> {
         usize::try_from(self.integer(index)?).map_err(|_| invalid(index, "it must not be negative"))
     }
 
-    /// Of a list, set or tuple.
+    /// The elements of an argument that is a list, a set or a tuple.
     pub(super) fn elements(&self, index: usize) -> Result<&[Value]> {
         self.value(index)?
             .as_sequence()
             .ok_or_else(|| self.expected(index, "a list, a set or a tuple"))
     }
 
-    /// The type of a list or tuple.
+    /// The type of an argument, which must be a list or a tuple.
     pub(super) fn ordered_type(&self, index: usize) -> Result<&Type> {
         Some(self.ty(index)?)
             .filter(|ty| matches!(ty, Type::List(_) | Type::Tuple(_)))
             .ok_or_else(|| self.expected(index, "a list or a tuple"))
     }
 
-    /// Of a list or tuple.
+    /// The elements of an argument that is a list or a tuple, and not a set.
     pub(super) fn ordered(&self, index: usize) -> Result<&[Value]> {
         self.ordered_type(index).and_then(|_| self.elements(index))
     }
@@ -136,6 +141,7 @@ impl Arguments<'_> {
         convert(self.value(index)?, ty, self.budget()).map_err(|failure| failure.in_argument(index))
     }
 
+    /// The type to which all of `types` can be converted.
     pub(super) fn unified<'t>(&self, types: impl IntoIterator<Item = &'t Type>) -> Result<Type> {
         unify(&types.into_iter().collect::<Vec<_>>(), self.budget())
             .ok_or_else(|| Failure::new("the values have no type in common"))

@@ -52,7 +52,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
     .nullable(),
 ];
 
-/// An unknown argument loses what was known about it, even the type of its elements.
+/// Converts the first argument to `ty`, for `tolist` and its relatives. An unknown argument loses
+/// what was known about it, even the type of its elements.
 fn convert_argument(args: &Arguments<'_>, ty: Type) -> Result<Value> {
     let converted = args.converted(0, &ty)?;
     Ok(if args.value(0)?.is_known() {
@@ -79,6 +80,8 @@ fn not_sensitive(value: &Value) -> Value {
     })
 }
 
+/// Replaces each ephemeral part of a value with null, or with an unknown value if the part is
+/// unknown.
 fn without_ephemeral(value: &Value) -> Value {
     if !value.marks().ephemeral {
         return value.map_parts(without_ephemeral);

@@ -78,6 +78,8 @@ fn of_file<D: Digest>(args: &Arguments<'_>) -> Result<Value> {
     )?))))
 }
 
+/// `bcrypt(password, cost)`. The result is unknown while the host has no randomness for the salt. A
+/// cost that is missing or below 4 means 10.
 fn hash_password(args: &Arguments<'_>) -> Result<Value> {
     let Some(salt) = args.host().random() else {
         return Ok(Value::unknown(Type::String));
@@ -103,6 +105,7 @@ fn hash_password(args: &Arguments<'_>) -> Result<Value> {
     ))
 }
 
+/// `rsadecrypt(ciphertext, key)`, for a ciphertext in Base64 and a key in PEM.
 fn decrypt(args: &Arguments<'_>) -> Result<Value> {
     let ciphertext = from_base64(args.text(0)?)?;
     let pem = args.text(1)?.trim();
@@ -110,6 +113,8 @@ fn decrypt(args: &Arguments<'_>) -> Result<Value> {
         return Err(Failure::unsupported("the key is too long"));
     }
     args.budget().spend(pem.len().pow(2) / 32)?;
+
+    // Terraform may read other kinds of private key, so `try` must not catch that failure.
     let key = RsaPrivateKey::from_pkcs1_pem(pem)
         .ok()
         .or_else(|| RsaPrivateKey::from_pkcs8_pem(pem).ok());
@@ -123,6 +128,7 @@ fn decrypt(args: &Arguments<'_>) -> Result<Value> {
     )
 }
 
+/// Formats `bits` as a UUID, after setting its version and variant fields.
 fn uuid(bits: u128, version: u128) -> Value {
     let bits = (bits & !(0xf << 76 | 0b11 << 62)) | version << 76 | 0b10 << 62;
     let field = |shift: u32| (bits >> shift) as u16;
@@ -136,6 +142,7 @@ fn uuid(bits: u128, version: u128) -> Value {
     ))
 }
 
+/// Reads a UUID with hyphens, which may be in braces or follow `urn:uuid:`, or 32 plain digits.
 fn parse_uuid(text: &str) -> Option<u128> {
     let bare = match text.split_at_checked(9) {
         Some((scheme, rest)) if scheme.eq_ignore_ascii_case("urn:uuid:") => rest,
@@ -153,6 +160,7 @@ fn parse_uuid(text: &str) -> Option<u128> {
     bytes.try_into().ok().map(u128::from_be_bytes)
 }
 
+/// `uuidv5(namespace, name)`.
 fn named_uuid(args: &Arguments<'_>) -> Result<Value> {
     let namespace = match args.text(0)? {
         "dns" => 0x6ba7b810_9dad_11d1_80b4_00c04fd430c8,

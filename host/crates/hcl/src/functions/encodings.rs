@@ -58,7 +58,7 @@ pub(super) fn to_base64(bytes: &[u8]) -> Value {
     Value::string(BASE64.encode(bytes))
 }
 
-/// For a first argument. Line breaks are ignored.
+/// Decodes Base64, ignoring line breaks. A failure blames the call's first argument.
 pub(super) fn from_base64(text: &str) -> Result<Vec<u8>> {
     BASE64
         .decode(text.replace(['\r', '\n'], ""))
@@ -97,7 +97,9 @@ impl Charset {
         }
     }
 
-    /// The web gives a meaning to some codes that are unassigned for Terraform.
+    /// Records a leniency if Terraform may be unable to convert between `text` and `bytes`.
+    /// `encoding_rs` follows the web, which gives a meaning to some codes that are unassigned for
+    /// Terraform.
     fn note_leniency(&self, args: &Arguments<'_>, text: &str, bytes: &[u8]) {
         let is_single_byte = matches!(self, Self::Other(encoding) if encoding.is_single_byte());
         if is_single_byte && text.contains(|c| ('\u{80}'..='\u{9f}').contains(&c))
@@ -109,6 +111,7 @@ impl Charset {
         }
     }
 
+    /// Returns `None` if the character set lacks one of the characters.
     fn encode(&self, text: &str) -> Option<Vec<u8>> {
         match *self {
             Self::Bytes(limit) => text
@@ -133,6 +136,7 @@ impl Charset {
         }
     }
 
+    /// Returns `None` if the bytes are invalid, or the text contains U+FFFD.
     fn decode(&self, bytes: &[u8]) -> Option<String> {
         match *self {
             Self::Bytes(limit) => bytes
@@ -187,6 +191,7 @@ fn parts(list: &cue::Value) -> &[cue::Value] {
     }
 }
 
+/// `csvdecode(text)`: a list with an object for each row, whose attributes the header names.
 fn decode_csv(args: &Arguments<'_>) -> Result<Value> {
     let text = args.text(0)?;
     args.budget().fit(text.matches([',', '\n']).count())?;

@@ -34,8 +34,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
     }),
 ];
 
-/// What the host answered about the first argument. A refusal stops the evaluation, and does not
-/// quote the path, which may be secret.
+/// Pays for a request to the host about the first argument, and turns its error into a failure. A
+/// refusal stops the evaluation, and does not quote the path, which may be secret.
 pub(super) fn host_result<T>(
     args: &Arguments<'_>,
     result: std::result::Result<T, FileError>,
@@ -56,6 +56,7 @@ pub(super) fn host_result<T>(
     })
 }
 
+/// The first argument, with a leading `~` replaced by the home directory.
 fn expanded(args: &Arguments<'_>) -> Result<String> {
     match args.text(0)?.strip_prefix('~') {
         None => Ok(args.text(0)?.to_owned()),
@@ -71,8 +72,8 @@ pub(super) fn path(args: &Arguments<'_>) -> Result<String> {
     expanded(args).map(|path| clean_path(&path))
 }
 
-/// Asks the host which files a call with known arguments sees.
-/// `given` has them with their marks.
+/// Asks the host which state of the files a call sees. The arguments must be known, and `given`
+/// holds them with their marks.
 pub(super) fn moment(args: &Arguments<'_>, given: &[Value]) -> Result<Moment> {
     // A plan stores the paths and patterns that it has used, which an ephemeral one must not be.
     if given
@@ -108,11 +109,13 @@ fn absolute(args: &Arguments<'_>) -> Result<Value> {
     Ok(Value::string(clean_path(&format!("{base}/{path}"))))
 }
 
+/// Reads the file that the first argument names. A file above `limit` bytes is refused.
 pub(super) fn contents(args: &Arguments<'_>, limit: usize) -> Result<Vec<u8>> {
     let bytes = host_result(args, args.files().read(args.moment, &path(args)?, limit))?;
     args.budget().spend(bytes.len() / 256).map(|()| bytes)
 }
 
+/// Reads the file that the first argument names, as UTF-8.
 pub(super) fn text(args: &Arguments<'_>) -> Result<String> {
     String::from_utf8(contents(args, args.budget().text_bytes())?).map_err(|_| {
         invalid(
@@ -122,7 +125,7 @@ pub(super) fn text(args: &Arguments<'_>) -> Result<String> {
     })
 }
 
-/// `None` if nothing is there.
+/// Asks the host what is at `path`. Returns `None` if nothing is there.
 pub(super) fn kind(args: &Arguments<'_>, path: &str) -> Result<Option<FileKind>> {
     match args.files().kind(args.moment, path) {
         Err(FileError::Missing) => host_result(args, Ok(None)),

@@ -25,6 +25,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
     .rest(OPERAND),
 ];
 
+/// `format(layout, operands…)`. If part of an operand is unknown, only the text before the first
+/// `%` is known.
 fn format(args: &Arguments<'_>) -> Result<Value> {
     let layout = args.text(0)?;
     let operands = args.rest(1);
@@ -39,13 +41,16 @@ fn format(args: &Arguments<'_>) -> Result<Value> {
     }
 }
 
-/// Goes through the sequences in step, and repeats the other operands.
+/// `formatlist(layout, operands…)`. Formats one string for each index of the operands that are
+/// sequences, and repeats the other operands in each string.
 fn format_list(args: &Arguments<'_>) -> Result<Value> {
     let layout = args.text(0)?;
     let operands = args.rest(1);
     if operands.iter().any(Value::is_untyped) {
         return Ok(Value::untyped());
     }
+
+    // All sequences must have the same length, which is the number of results.
     let mut lengths = (1..)
         .zip(operands)
         .filter(|(_, operand)| operand.has_known_length())
@@ -63,6 +68,7 @@ fn format_list(args: &Arguments<'_>) -> Result<Value> {
     {
         return Ok(Value::unknown(Type::list(Type::String)));
     }
+
     let mut texts = Vec::new();
     let mut size = 0;
     for row in 0..rows {
@@ -89,6 +95,8 @@ fn format_list(args: &Arguments<'_>) -> Result<Value> {
     Ok(Value::list(Type::String, texts))
 }
 
+/// Replaces each verb in `layout` with its formatted operand. The last operand must be used by some
+/// verb.
 fn render(layout: &str, operands: &[&Value], budget: &Budget) -> Result<Value> {
     let mut out = String::new();
     let mut rest = layout;
@@ -102,12 +110,15 @@ fn render(layout: &str, operands: &[&Value], budget: &Budget) -> Result<Value> {
             continue;
         }
         rest = after;
+
         let verb =
             Verb::read(&mut rest).ok_or_else(|| invalid(0, "what follows a `%` is not a verb"))?;
         let index = verb.operand.unwrap_or(next);
         let operand = operands
             .get(index)
             .ok_or_else(|| Failure::new(format!("the format needs value number {}", index + 1)))?;
+
+        // Check the size first, because a width or a precision can be arbitrarily large.
         let padding = verb.width.saturating_add(verb.precision.unwrap_or(0));
         budget.fit_text(out.len().saturating_add(padding))?;
         budget.spend(operand.size() + padding / UNIT_BYTES)?;
@@ -119,6 +130,7 @@ fn render(layout: &str, operands: &[&Value], budget: &Budget) -> Result<Value> {
         next = index + 1;
         used = used.max(next);
     }
+
     if used < operands.len() {
         return Err(invalid(used + 1, "the format has no verb for it"));
     }
@@ -140,6 +152,7 @@ fn take_while<'l>(rest: &mut &'l str, wanted: fn(char) -> bool) -> &'l str {
     taken
 }
 
+/// Consumes the leading digits of `rest`. No digits count as 0, and an overflow gives `None`.
 fn take_number(rest: &mut &str) -> Option<usize> {
     match take_while(rest, |c| c.is_ascii_digit()) {
         "" => Some(0),
@@ -148,6 +161,7 @@ fn take_number(rest: &mut &str) -> Option<usize> {
 }
 
 impl<'l> Verb<'l> {
+    /// Consumes a verb from `rest`, which starts after the `%`. Returns `None` if it is malformed.
     fn read(rest: &mut &'l str) -> Option<Self> {
         let flags = take_while(rest, |c| "0#-+ ".contains(c));
         let mut verb = Self {
@@ -175,6 +189,7 @@ impl<'l> Verb<'l> {
         self.flags.contains(flag)
     }
 
+    /// Converts `operand` to the type that the verb's letter needs, and formats it.
     fn apply(&self, operand: &Value, budget: &Budget) -> Result<String> {
         let ty = match self.letter {
             'v' => Type::Dynamic,
@@ -212,6 +227,7 @@ impl<'l> Verb<'l> {
         }
     }
 
+    /// Pads `text` to the verb's width, counted in graphemes.
     fn pad(&self, text: &str) -> String {
         let filler = if self.has('0') { "0" } else { " " };
         let length = text.graphemes(true).take(self.width).count();
@@ -223,6 +239,8 @@ impl<'l> Verb<'l> {
         }
     }
 
+    /// Formats a number for `%b`, `%d`, `%o`, `%x` or `%X`. The precision is the least number of
+    /// digits.
     fn integer(&self, number: &Number) -> Result<String> {
         let (sign, magnitude) = number
             .to_integer()
@@ -247,6 +265,7 @@ impl<'l> Verb<'l> {
         ))
     }
 
+    /// Formats a number for `%e`, `%E`, `%f`, `%g` or `%G`.
     fn float(&self, number: &Number) -> String {
         let text = match self.letter {
             'f' => number.format(Notation::Fixed, self.precision.or(Some(6))),
@@ -266,7 +285,8 @@ impl<'l> Verb<'l> {
         )
     }
 
-    /// Zeros go between the prefix and the digits.
+    /// Joins the sign, `prefix` and `digits`, and pads them to the verb's width. With the flag `0`
+    /// and `takes_zeros`, zeros go between the prefix and the digits.
     fn pad_number(
         &self,
         is_negative: bool,

@@ -52,7 +52,8 @@ impl Segment {
     }
 }
 
-/// The regular expression for a segment.
+/// Translates one segment of a glob into a regular expression. Returns `None` if a bracket, a brace
+/// or an escape is incomplete.
 fn translate(segment: &str) -> Option<String> {
     let literal = |c: char| format!("\\x{{{:x}}}", u32::from(c));
     let mut out = String::from("(?s)^");
@@ -81,6 +82,7 @@ fn translate(segment: &str) -> Option<String> {
     (braces == 0 && !in_class).then(|| out + "$")
 }
 
+/// `fileset(base, pattern)`: the paths of the regular files that match, relative to `base`.
 fn file_set(args: &Arguments<'_>) -> Result<Value> {
     let base = clean_path(args.text(0)?);
     let pattern = clean_path(args.text(1)?.trim_start_matches('/'));
@@ -88,6 +90,7 @@ fn file_set(args: &Arguments<'_>) -> Result<Value> {
         .split('/')
         .map(|segment| Segment::parse(args, segment))
         .collect::<Result<_>>()?;
+
     let whole = |path: &str| clean_path(&format!("{base}/{path}"));
     let mut found = BTreeSet::new();
     let mut seen = BTreeSet::new();
@@ -99,6 +102,7 @@ fn file_set(args: &Arguments<'_>) -> Result<Value> {
                 "directories are nested deeper than {DEEPEST} levels"
             ));
         }
+
         let below = |name: &str| clean_path(&format!("{path}/{name}"));
         let children = || {
             let children = files::host_result(args, args.files().list(args.moment, &whole(&path)))?;
@@ -144,6 +148,7 @@ fn file_set(args: &Arguments<'_>) -> Result<Value> {
             _ => {}
         }
     }
+
     // Git's files differ between checkouts, so they must not make a saved plan stale.
     let all: Vec<&str> = found.iter().map(String::as_str).collect();
     let without_git: Vec<&str> = all
@@ -154,7 +159,7 @@ fn file_set(args: &Arguments<'_>) -> Result<Value> {
     let noted: Vec<Value> = without_git.iter().copied().map(Value::string).collect();
     args.files()
         .note_matches(args.moment, &base, &pattern, &noted);
-    // Earlier releases left them out.
+    // Earlier releases of pravo left Git's files out of the result.
     let paths = args.corrected(without_git.join("\0"), all.join("\0"));
     Ok(Value::set(
         Type::String,

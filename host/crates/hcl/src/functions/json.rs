@@ -29,6 +29,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
     ),
 ];
 
+/// `jsonencode(value)`. If part of the value is unknown, only the result's first character may be
+/// known.
 fn encode_or_predict(args: &Arguments<'_>) -> Result<Value> {
     let value = args.value(0)?;
     if value.is_wholly_known() {
@@ -81,7 +83,7 @@ fn write_value(out: &mut String, value: &Value, budget: &Budget) -> Result<()> {
     budget.fit_text(out.len())
 }
 
-/// Also escapes what is special in HTML and JavaScript.
+/// Writes a JSON string. Also escapes the characters that are special in HTML and JavaScript.
 fn write_string(out: &mut String, text: &str) {
     out.push('"');
     for c in text.chars() {
@@ -98,6 +100,7 @@ fn write_string(out: &mut String, text: &str) {
     out.push('"');
 }
 
+/// `jsondecode(text)`.
 fn decode(args: &Arguments<'_>) -> Result<Value> {
     let Some(text) = args.value(0)?.as_str() else {
         return predict(&args.value(0)?.bounds().prefix);
@@ -119,7 +122,8 @@ fn decode(args: &Arguments<'_>) -> Result<Value> {
     }
 }
 
-/// The first character can tell the type.
+/// The result of `jsondecode` for an unknown text that starts with `prefix`, whose first character
+/// can tell the type.
 fn predict(prefix: &str) -> Result<Value> {
     Ok(Value::unknown(match prefix.trim_start().chars().next() {
         None | Some('{' | '[' | 'n') => Type::Dynamic,
@@ -130,6 +134,8 @@ fn predict(prefix: &str) -> Result<Value> {
     }))
 }
 
+/// Converts parsed JSON at nesting level `depth` to a value. A repeated key replaces the earlier
+/// one. Records a leniency for keys that Terraform 1.11 may refuse.
 fn decoded(node: &JsonNode, depth: usize, args: &Arguments<'_>) -> Result<Value> {
     args.budget().fit_depth(depth)?;
     Ok(match &node.kind {

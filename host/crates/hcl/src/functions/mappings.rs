@@ -67,7 +67,8 @@ fn values_type(args: &Arguments<'_>) -> Result<Type> {
     }
 }
 
-/// In a map, the default must have the type of the elements even if it is not needed.
+/// The third argument of `lookup`, if there is one. In a map, the default must have the type of the
+/// elements even if it is not needed.
 fn lookup_default(args: &Arguments<'_>) -> Result<Option<Value>> {
     match (args.rest(2), args.ty(0)?) {
         ([], _) => Ok(None),
@@ -125,6 +126,7 @@ fn common_map<'a>(args: &'a Arguments<'_>) -> Result<Option<&'a Type>> {
     }))
 }
 
+/// The type of `merge`'s result when an argument is unknown.
 fn merged_type(args: &Arguments<'_>) -> Result<Type> {
     if let Some(map) = common_map(args)? {
         return Ok(map.clone());
@@ -144,6 +146,8 @@ fn merged_type(args: &Arguments<'_>) -> Result<Type> {
     Ok(Type::object(attributes))
 }
 
+/// `merge(mappings…)`, in which later entries replace earlier ones. The result is a map if all
+/// arguments are maps of one type, and otherwise an object.
 fn merge(args: &Arguments<'_>) -> Result<Value> {
     if let Some(ty @ Type::Object(attributes)) = args.values.first().map(Value::ty)
         && !attributes.is_empty()
@@ -169,6 +173,7 @@ fn merge(args: &Arguments<'_>) -> Result<Value> {
     })
 }
 
+/// `transpose(map)`: maps each string in the lists to the keys whose lists contain it.
 fn transpose(args: &Arguments<'_>) -> Result<Value> {
     let mut index: BTreeMap<Name, Vec<Value>> = BTreeMap::new();
     for (key, list) in args.value(0)?.items() {
@@ -191,6 +196,7 @@ fn transpose(args: &Arguments<'_>) -> Result<Value> {
     ))
 }
 
+/// Pairs the strings in the first argument of `zipmap` with `values`, which must be as many.
 fn zip_with_keys<T: Clone, C: FromIterator<(Name, T)>>(
     args: &Arguments<'_>,
     values: &[T],

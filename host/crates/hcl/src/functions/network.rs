@@ -41,13 +41,15 @@ fn to_failure(reason: Reason) -> Failure {
     Failure::new(message)
 }
 
+/// Parses the first argument as a network, in any notation.
 fn any_network(args: &Arguments<'_>) -> Result<Network> {
     args.text(0)?
         .parse()
         .map_err(|reason| to_failure(reason).in_argument(0))
 }
 
-/// In an IPv4 network that is written as IPv6, Terraform gets only the first address right.
+/// Parses the first argument as a network. Refuses an IPv4 network that is written as IPv6, for
+/// which Terraform gets only the first address right.
 fn network(args: &Arguments<'_>) -> Result<Network> {
     let network = any_network(args)?;
     if network.first_address().is_ipv4() && args.text(0)?.contains(':') {
@@ -99,6 +101,7 @@ fn netmask(args: &Arguments<'_>) -> Result<Value> {
     network(args)?.netmask().map(text).map_err(to_failure)
 }
 
+/// `cidrsubnet(network, new_bits, number)`.
 fn subnet(args: &Arguments<'_>) -> Result<Value> {
     let network = network(args)?;
     let new_bits = integer_argument(args, 1)?;
@@ -121,6 +124,7 @@ fn subnet(args: &Arguments<'_>) -> Result<Value> {
         .map_err(to_failure)
 }
 
+/// `cidrsubnets(network, new_bits…)`.
 fn subnets(args: &Arguments<'_>) -> Result<Value> {
     let network = network(args)?;
     let sizes: Vec<BigInt> = (1..args.values.len())

@@ -70,6 +70,7 @@ fn extreme(found: Option<&Number>) -> Result<Value> {
         .ok_or_else(|| Failure::new("there is no number"))
 }
 
+/// Applies `compute` to the first two arguments as `f64`s. NaN is a failure.
 fn in_floats(args: &Arguments<'_>, compute: impl Fn(f64, f64) -> f64) -> Result<Value> {
     let result = compute(args.number(0)?.to_f64(), args.number(1)?.to_f64());
     Number::from_f64(result)
@@ -77,8 +78,9 @@ fn in_floats(args: &Arguments<'_>, compute: impl Fn(f64, f64) -> f64) -> Result<
         .ok_or_else(|| Failure::new("the result is not a real number"))
 }
 
-/// Squares and multiplies, which rounds as Terraform does. A correctly rounded power would differ
-/// in the last digit.
+/// Raises `base` to `exponent` by squaring and multiplying, which rounds as Terraform does. A
+/// correctly rounded power would differ in the last digit. `exp` computes eˣ for the exponent's
+/// fractional part.
 fn power(base: f64, exponent: f64, exp: fn(f64) -> f64) -> f64 {
     if exponent.abs() == 0.5 {
         return if exponent < 0.0 {
@@ -108,8 +110,8 @@ fn power(base: f64, exponent: f64, exp: fn(f64) -> f64) -> f64 {
     }
 }
 
-/// Rounds as Terraform does on x86-64: a Taylor series for a sixteenth of the reduced argument,
-/// which is then squared four times.
+/// Computes eˣ. Rounds as Terraform does on x86-64: a Taylor series for a sixteenth of the reduced
+/// argument, which is then squared four times.
 fn exponential(x: f64) -> f64 {
     const LN_2_IN_PARTS: [f64; 2] = [0.693_147_180_559_663, 2.823_529_056_303_157_7e-13];
     const FACTORIALS: [f64; 8] = [40320.0, 5040.0, 720.0, 120.0, 24.0, 6.0, 2.0, 1.0];
@@ -125,12 +127,14 @@ fn exponential(x: f64) -> f64 {
     libm::ldexp(less_one.mul_add(less_one + 2.0, 1.0), twos as i32)
 }
 
+/// `parseint(text, base)`.
 fn parse_integer(args: &Arguments<'_>) -> Result<Value> {
     let text = args.text(0)?;
     let base = u32::try_from(args.integer(1)?)
         .ok()
         .filter(|base| (2..=62).contains(base))
         .ok_or_else(|| invalid(1, "the base must be from 2 to 62"))?;
+
     // Above base 36, the capital letters follow the small ones.
     let digit = |c: char| {
         let offset = if base > 36 && c.is_ascii_uppercase() {
@@ -151,6 +155,7 @@ fn parse_integer(args: &Arguments<'_>) -> Result<Value> {
     } else {
         Sign::Plus
     };
+
     if digits
         .as_ref()
         .is_some_and(|digits| digits.len() > LONGEST_TEXT)
@@ -169,6 +174,7 @@ fn parse_integer(args: &Arguments<'_>) -> Result<Value> {
     Ok(Number::from_integer(integer)?.into())
 }
 
+/// `range(end)`, `range(start, end)` or `range(start, end, step)`. The end is excluded.
 fn range(args: &Arguments<'_>) -> Result<Value> {
     let zero = Number::from(0_i64);
     let (start, end, step) = match numbers(args).collect::<Vec<_>>().as_slice() {
@@ -184,6 +190,8 @@ fn range(args: &Arguments<'_>) -> Result<Value> {
             1
         })
     });
+
+    // `Greater` means that the number has not reached the end yet, and `Less` that it is past it.
     let to_go = |number: &Number| {
         if step.is_negative() {
             number.compare(end)
@@ -194,6 +202,7 @@ fn range(args: &Arguments<'_>) -> Result<Value> {
     if to_go(start).is_lt() {
         return Err(invalid(2, "the step leads away from the end"));
     }
+
     let mut elements = Vec::new();
     let mut next = start.clone();
     while to_go(&next).is_gt() {

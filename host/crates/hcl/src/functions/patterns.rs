@@ -36,7 +36,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
     ),
 ];
 
-/// `index` is the argument that the pattern comes from.
+/// Compiles a regular expression, or takes it from the cache. A failure blames the argument at
+/// `index`.
 pub(super) fn compile(args: &Arguments<'_>, source: &str, index: usize) -> Result<Arc<Pattern>> {
     args.evaluator
         .caches
@@ -45,7 +46,8 @@ pub(super) fn compile(args: &Arguments<'_>, source: &str, index: usize) -> Resul
         .map_err(|failure| failure.in_argument(index))
 }
 
-/// The matches in a text.
+/// Iterates over the matches in `text`, and charges the budget for each. That includes the bytes
+/// after a match that the next search reads again; see [`Overshoot`].
 fn matches<'t>(
     args: &'t Arguments<'_>,
     pattern: &'t Pattern,
@@ -112,6 +114,7 @@ impl MatchShape {
         }
     }
 
+    /// The value of one match. A group that did not take part in it is null.
     fn value(&self, args: &Arguments<'_>, found: &Captures<'_>) -> Result<Value> {
         let bytes: usize = found.iter().flatten().map(|group| group.len()).sum();
         args.budget().fit_text(bytes)?;
@@ -157,7 +160,8 @@ fn all_matches(args: &Arguments<'_>) -> Result<Value> {
     Ok(Value::list(shape.ty(), elements))
 }
 
-/// A search between slashes is a pattern.
+/// `replace(text, search, by)`. A `search` between slashes is a regular expression, whose groups
+/// `by` can refer to with `$`.
 fn replace(args: &Arguments<'_>) -> Result<Value> {
     let text = args.text(0)?;
     let search = args.text(1)?;
@@ -170,6 +174,7 @@ fn replace(args: &Arguments<'_>) -> Result<Value> {
             .fit_text(text.matches(search).count().saturating_mul(by.len()))?;
         return Ok(Value::string(text.replace(search, by)));
     };
+
     let pattern = compile(args, source, 1)?;
     let references = by.matches('$').count();
     let mut result = String::new();

@@ -57,7 +57,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     generic("one", &[ANY], only_type, only).nullable(),
 ];
 
-/// Null counts as false.
+/// The truth of a bool, where null counts as false. `None` if the value is unknown.
 fn truth(value: &Value) -> Option<bool> {
     value.is_known().then(|| value.as_bool() == Some(true))
 }
@@ -72,6 +72,7 @@ fn all_true(args: &Arguments<'_>) -> Result<Value> {
     Ok(outcome.map_or_else(|| Value::unknown(Type::Bool), Value::from))
 }
 
+/// True if any of `truths` is. Otherwise, unknown if any is `None`, and else false.
 fn any(truths: impl Iterator<Item = Option<bool>>) -> Value {
     let mut is_known = true;
     for truth in truths {
@@ -136,6 +137,8 @@ fn index(args: &Arguments<'_>) -> Result<Value> {
     }
 }
 
+/// `coalesce(values…)`: the first argument that is neither null nor `""`, in the type that all have
+/// in common.
 fn coalesce(args: &Arguments<'_>) -> Result<Value> {
     let ty = args.unified(args.values.iter().map(Value::ty))?;
     for index in 0..args.values.len() {
@@ -148,6 +151,8 @@ fn coalesce(args: &Arguments<'_>) -> Result<Value> {
     fail("all arguments are null or empty strings")
 }
 
+/// `coalescelist(lists…)`: the first argument that has elements. The result is unknown if an
+/// unknown argument comes before it.
 fn coalesce_list(args: &Arguments<'_>) -> Result<Value> {
     (0..args
         .values
@@ -167,7 +172,8 @@ fn coalesce_list(args: &Arguments<'_>) -> Result<Value> {
     }
 }
 
-/// The index wraps around, and a negative one counts from the end.
+/// The item of `all` at the index in the second argument. The index wraps around, and a negative
+/// one counts from the end.
 fn element_at_wrapped_index<'t, T>(args: &Arguments<'_>, all: &'t [T]) -> Result<&'t T> {
     let index = args.integer(1)?;
     let length = all.len() as i64;
@@ -193,6 +199,7 @@ fn element_type(args: &Arguments<'_>) -> Result<Type> {
     }
 }
 
+/// `length(value)`. For an unknown value, the result has the bounds that are known for its length.
 fn length(args: &Arguments<'_>) -> Result<Value> {
     let value = args.value(0)?;
     let between = |min: usize, max: Option<Number>| {
@@ -220,6 +227,7 @@ fn length(args: &Arguments<'_>) -> Result<Value> {
     })
 }
 
+/// `matchkeys(values, keys, wanted)`: the values whose corresponding key is among `wanted`.
 fn match_keys(args: &Arguments<'_>) -> Result<Value> {
     let ty = args.unified([args.ty(1)?, args.ty(2)?])?;
     let values = args.elements(0)?;
@@ -250,6 +258,7 @@ fn only_type(args: &Arguments<'_>) -> Result<Type> {
     }
 }
 
+/// `one(sequence)`: the only element, or null if there is none.
 fn only(args: &Arguments<'_>) -> Result<Value> {
     match args.elements(0)? {
         [] => only_type(args).map(Value::null),

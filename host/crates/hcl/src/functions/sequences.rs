@@ -36,6 +36,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     ),
 ];
 
+/// `chunklist(list, size)`. A size of zero puts all elements into one chunk.
 fn chunks(args: &Arguments<'_>) -> Result<Value> {
     let ty = args.ty(0)?;
     let size = match args.count(1)? {
@@ -72,6 +73,8 @@ fn common_list(args: &Arguments<'_>) -> Result<Option<Type>> {
     })
 }
 
+/// The type of `concat`'s result when an argument is unknown: a list if the arguments are
+/// compatible lists, a tuple if the types of all elements are known, and otherwise any type.
 fn concatenated_type(args: &Arguments<'_>) -> Result<Type> {
     let types = |value: &Value| match value.as_sequence() {
         Some(elements) => Some(
@@ -138,7 +141,8 @@ fn flatten(args: &Arguments<'_>) -> Result<Value> {
     .marked(marks))
 }
 
-/// Returns whether it is known how many there are.
+/// Appends to `leaves` what is inside the nested sequences of `value`, and adds the marks of those
+/// sequences to `marks`. Returns whether the number of leaves is known.
 fn collect_leaves(value: &Value, leaves: &mut Vec<Value>, marks: &mut Marks) -> bool {
     if value.is_null() || !(value.ty().is_sequence() || value.is_untyped()) {
         leaves.push(value.clone());
@@ -168,6 +172,7 @@ fn reverse(args: &Arguments<'_>) -> Result<Value> {
     ))
 }
 
+/// The part of `all` from the index in the second argument up to that in the third.
 fn slice_by_arguments<'t, T>(args: &Arguments<'_>, all: &'t [T]) -> Result<&'t [T]> {
     let start = args.count(1)?;
     let end = args.count(2)?;

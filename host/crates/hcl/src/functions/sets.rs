@@ -27,7 +27,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
     generic("setunion", &[SET], common_type, union).rest(SET),
 ];
 
-/// `[]` says nothing about the type of the elements.
+/// The set type to which all arguments can be converted. `[]` says nothing about the type of the
+/// elements.
 fn common_type(args: &Arguments<'_>) -> Result<Type> {
     let is_blank = |set: &Value| {
         set.ty().element() == Some(&Type::Dynamic) && set.as_sequence().is_some_and(<[_]>::is_empty)
@@ -75,6 +76,7 @@ fn filter_first_set(args: &Arguments<'_>, is_in_others: bool) -> Result<Value> {
     set_of(args, kept, &ty)
 }
 
+/// The type that the elements of the argument at `index` have in common.
 fn factor_type(args: &Arguments<'_>, index: usize) -> Result<Type> {
     let ty = args.ty(index)?;
     if ty.is_sequence() {
@@ -85,7 +87,7 @@ fn factor_type(args: &Arguments<'_>, index: usize) -> Result<Type> {
     }
 }
 
-/// The product is a list, unless a factor is a set.
+/// The type of `setproduct`'s result: a list of tuples, or a set of them if a factor is a set.
 fn product_type(args: &Arguments<'_>) -> Result<Type> {
     let row = Type::Tuple(
         (0..args.values.len())
@@ -105,6 +107,7 @@ fn product_type(args: &Arguments<'_>) -> Result<Type> {
     )
 }
 
+/// `setproduct(factors…)`: a tuple for each way to choose one element of every factor.
 fn product(args: &Arguments<'_>) -> Result<Value> {
     if args.values.iter().any(Value::is_untyped) {
         return Ok(Value::untyped());
@@ -113,6 +116,8 @@ fn product(args: &Arguments<'_>) -> Result<Value> {
     let factors: Vec<Value> = (0..args.values.len())
         .map(|index| args.converted(index, &Type::list(factor_type(args, index)?)))
         .collect::<Result<_>>()?;
+
+    // With an unknown factor, only bounds on the length are known.
     if !factors.iter().all(Value::is_known) {
         let max_length = factors.iter().try_fold(1_usize, |product, factor| {
             product.checked_mul(factor.bounds().max_length?)
@@ -128,6 +133,8 @@ fn product(args: &Arguments<'_>) -> Result<Value> {
             },
         ));
     }
+
+    // Check the size before building the rows. Each element occurs in an equal share of them.
     let factors: Vec<&[Value]> = factors.iter().filter_map(Value::as_sequence).collect();
     let count = factors
         .iter()
@@ -141,6 +148,7 @@ fn product(args: &Arguments<'_>) -> Result<Value> {
     };
     args.budget()
         .fit(factors.iter().map(share).fold(count, usize::saturating_add))?;
+
     let rows: Vec<Value> = (0..count).map(|index| row(&factors, index)).collect();
     let element = rows.first().map(|row| row.ty().clone());
     Ok(Value::sequence(
@@ -149,7 +157,7 @@ fn product(args: &Arguments<'_>) -> Result<Value> {
     ))
 }
 
-/// The last factor changes fastest.
+/// The combination at `index` in the product of `factors`. The last factor changes fastest.
 fn row(factors: &[&[Value]], mut index: usize) -> Value {
     let mut cells = Vec::new();
     for factor in factors.iter().rev() {

@@ -97,6 +97,8 @@ impl Parameter {
         Self { unmarked, ..self }
     }
 
+    /// Checks an argument and converts it to the parameter's type. Moves into `marks` the marks
+    /// that go to the result.
     fn prepare(self, argument: &Value, marks: &mut Marks, budget: &Budget) -> Result<Value> {
         if argument.is_null() && !self.nullable {
             return fail("it must not be null");
@@ -111,6 +113,7 @@ impl Parameter {
         Ok(rest)
     }
 
+    /// Whether `argument` is too unknown for the function's code to run.
     fn waits_for(self, argument: &Value) -> bool {
         match self.known {
             Extent::Nothing => false,
@@ -138,6 +141,7 @@ enum ReturnType {
     Computed(Implementation<Type>),
 }
 
+/// A built-in function: its signature and its code.
 #[derive(Clone, Copy)]
 pub(crate) struct Function {
     pub(super) name: &'static str,
@@ -150,6 +154,7 @@ pub(crate) struct Function {
     reach: FunctionReach,
 }
 
+/// Declares a function whose result has a fixed type.
 pub(super) const fn function(
     name: &'static str,
     parameters: &'static [Parameter],
@@ -182,7 +187,7 @@ pub(super) const fn generic(
 }
 
 impl Function {
-    /// It takes any number of further arguments.
+    /// Lets the function take any number of further arguments.
     pub(super) const fn rest(self, rest: Parameter) -> Self {
         Self {
             rest: Some(rest),
@@ -190,7 +195,7 @@ impl Function {
         }
     }
 
-    /// An unknown result is not known not to be null.
+    /// Declares that an unknown result may turn out to be null.
     pub(super) const fn nullable(self) -> Self {
         Self {
             nullable: true,
@@ -198,7 +203,8 @@ impl Function {
         }
     }
 
-    /// It does not walk over its arguments, so it is not charged for their size.
+    /// Declares that the function does not walk over collections, or charges the budget itself when
+    /// it does. The call is then not charged for their size.
     pub(super) const fn charges_own_work(self) -> Self {
         Self {
             charges_own_work: true,
@@ -214,6 +220,8 @@ impl Function {
         self.reach
     }
 
+    /// Checks and prepares the `given` arguments, and runs the function. If an argument that it
+    /// needs is unknown, or its file has yet to be written, returns an unknown value instead.
     pub(crate) fn call(
         &self,
         given: &[Value],
@@ -227,6 +235,7 @@ impl Function {
                 .budget
                 .spend(if is_flat_rate { 1 } else { value.size() })
         };
+
         let mut values = Vec::new();
         let mut marks = Marks::NONE;
         let mut waits = false;
@@ -246,6 +255,7 @@ impl Function {
             }
             values.push(argument);
         }
+
         let mut arguments = Arguments {
             values,
             evaluator,
@@ -263,6 +273,7 @@ impl Function {
         }
         let waits = waits
             || (matches!(self.reach, FunctionReach::Files) && super::files::is_pending(&arguments));
+
         let result = match self.returns {
             _ if !waits => (self.code)(&arguments)?,
             _ if is_untyped => Value::untyped(),
@@ -270,6 +281,7 @@ impl Function {
             ReturnType::Computed(returns) => Value::unknown(returns(&arguments)?),
         };
         pay(&result)?;
+
         if result.is_known() || self.nullable {
             return Ok(result.marked(marks));
         }

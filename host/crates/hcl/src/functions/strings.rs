@@ -93,7 +93,8 @@ where
     Ok(Value::string(parts.collect::<String>()))
 }
 
-/// Finding them from the end would take quadratic time for a run of flags.
+/// Splits a text into graphemes from the start. Finding them from the end would take quadratic time
+/// for a run of flag emoji.
 fn graphemes(text: &str) -> Vec<&str> {
     text.graphemes(true).collect()
 }
@@ -147,6 +148,8 @@ fn starts_with(args: &Arguments<'_>) -> Result<Value> {
     })
 }
 
+/// `substr(text, offset, length)`. A negative offset counts from the end, and a negative length
+/// means the rest.
 fn substring(args: &Arguments<'_>) -> Result<Value> {
     let text = args.text(0)?;
     let offset = args.integer(1)?;

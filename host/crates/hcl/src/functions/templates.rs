@@ -29,7 +29,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
     .reaching(FunctionReach::Templates),
 ];
 
-/// A template that is too large or too deep to parse stops the evaluation, like any other limit.
+/// Turns an error from a template into a failure of the call. A template that is too large or too
+/// deep stops the evaluation, like any other limit.
 fn template_result<T>(
     args: &Arguments<'_>,
     result: std::result::Result<T, Diagnostic>,
@@ -43,6 +44,7 @@ fn template_result<T>(
     })
 }
 
+/// Reads and parses the template file that the first argument names, or takes it from the cache.
 fn load(args: &Arguments<'_>) -> Result<Rc<Expression>> {
     let path = files::path(args)?;
     let cache = &args.evaluator.caches.templates;
@@ -60,6 +62,7 @@ fn load(args: &Arguments<'_>) -> Result<Rc<Expression>> {
     Ok(template)
 }
 
+/// Evaluates `template` with the variables in the second argument.
 fn render(args: &Arguments<'_>, template: &Expression, place: EvaluationContext) -> Result<Value> {
     let variables = args.entries(1)?;
     if let Some(name) = variables.keys().find(|name| !is_identifier(name)) {

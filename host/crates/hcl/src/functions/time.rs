@@ -49,7 +49,8 @@ pub(super) fn rfc3339(time: &Time) -> Value {
     ))
 }
 
-/// Small letters, a space for the `T` and leap seconds are not accepted.
+/// Parses the argument at `index` as a time in RFC 3339. Small letters, a space for the `T` and
+/// leap seconds are not accepted.
 fn time(args: &Arguments<'_>, index: usize) -> Result<Time> {
     let text = args.text(index)?;
     let time = DateTime::parse_from_rfc3339(text).ok().filter(|time| {
@@ -66,7 +67,8 @@ fn time(args: &Arguments<'_>, index: usize) -> Result<Time> {
     })
 }
 
-/// Here Terraform also accepts an hour of one digit, a decimal comma, and some impossible zones.
+/// Parses an argument of `timecmp`. There, Terraform also accepts an hour of one digit, a decimal
+/// comma and some impossible zones, so `try` must not catch the failure for such a text.
 fn time_to_compare(args: &Arguments<'_>, index: usize) -> Result<Time> {
     let rest = chrono::NaiveDateTime::parse_and_remainder(args.text(index)?, "%Y-%m-%dT%H:%M:%S");
     let is_unsupported = rest.is_ok_and(|(_, rest)| rest.contains(['Z', ':']));
@@ -90,6 +92,7 @@ fn add(args: &Arguments<'_>) -> Result<Value> {
     })
 }
 
+/// Formats the time's offset with `layout`, or returns `utc` if the offset is zero.
 fn zone(time: &Time, utc: &str, layout: &str) -> String {
     if time.offset().local_minus_utc() == 0 {
         utc.to_owned()
@@ -98,6 +101,7 @@ fn zone(time: &Time, utc: &str, layout: &str) -> String {
     }
 }
 
+/// `formatdate(layout, time)`. Each run of one letter in the layout is a field.
 fn format_date(args: &Arguments<'_>) -> Result<Value> {
     let mut rest = args.text(0)?;
     let time = time(args, 1)?;
@@ -119,8 +123,8 @@ fn format_date(args: &Arguments<'_>) -> Result<Value> {
     Ok(Value::string(out))
 }
 
-/// Copies what follows a quote, and returns what follows the closing one. Two quotes stand for one,
-/// inside and outside.
+/// Copies the literal text after an opening quote to `out`, and returns what follows the closing
+/// quote. Two quotes stand for one, both inside and outside a literal.
 fn copy_quoted_literal<'t>(mut rest: &'t str, out: &mut String) -> Result<&'t str> {
     if let Some(after) = rest.strip_prefix('\'') {
         out.push('\'');

@@ -45,6 +45,7 @@ fn is_printable(c: char) -> bool {
     matches!(c, '\n' | ' '..='~' | '\u{a0}'..='\u{fffd}') && c != '\u{feff}'
 }
 
+/// Whether `text` is written as a `|` block instead of in quotes.
 fn fits_a_block(text: &str) -> bool {
     text.contains('\n')
         && text.chars().all(is_printable)
@@ -75,7 +76,7 @@ impl YamlWriter<'_> {
         self.budget.fit_text(self.out.len())
     }
 
-    /// The node starts where the writer is, and its further lines at `indent`.
+    /// Writes a value at the present column, and indents its further lines by `indent`.
     fn node(&mut self, value: &Value, indent: usize) -> Result<()> {
         match value.data() {
             Data::Null | Data::Unknown(_) => self.write("null"),
@@ -109,6 +110,7 @@ impl YamlWriter<'_> {
         self.node(value, indent + 2)
     }
 
+    /// Writes one entry of a mapping whose keys are at column `indent`.
     fn entry(&mut self, key: &str, value: &Value, indent: usize) -> Result<()> {
         if key.len() > LONGEST_SIMPLE_KEY || key.contains(is_break) {
             self.write_after_indicator("? ", &Value::string(key), indent)?;
@@ -129,6 +131,7 @@ impl YamlWriter<'_> {
         self.node(value, indent)
     }
 
+    /// Writes a string as a `|` block if it fits one, and otherwise in quotes.
     fn string(&mut self, text: &str, indent: usize) -> Result<()> {
         if !fits_a_block(text) {
             return self.quoted(text, Some(indent));
@@ -152,7 +155,7 @@ impl YamlWriter<'_> {
         Ok(())
     }
 
-    /// Without an indentation, the string is not folded.
+    /// Writes a string in double quotes. With an `indent`, long lines are folded at spaces.
     fn quoted(&mut self, text: &str, indent: Option<usize>) -> Result<()> {
         self.put('"');
         let mut characters = text.chars().peekable();
@@ -175,6 +178,7 @@ impl YamlWriter<'_> {
     }
 }
 
+/// The escape sequence for a character in double quotes.
 fn escape(c: char) -> String {
     const NAMED: &str = "\0\u{7}\u{8}\t\n\u{b}\u{c}\r\u{1b}\"\\\u{85}\u{2028}\u{2029}";
     let mut out = String::from("\\");

@@ -32,6 +32,7 @@ fn expand(mantissa: &BigUint, exponent: i64) -> (String, i64) {
 }
 
 impl Decimal {
+    /// The decimal for `digits`, the last `places` of which come after the point.
     fn new(digits: &str, places: i64) -> Self {
         let digits = digits.trim_start_matches('0');
         let point = if digits.is_empty() {
@@ -56,6 +57,7 @@ impl Decimal {
         if number.is_integer() && number.magnitude() <= number.precision as i64 {
             return Self::exact(number);
         }
+
         // With one bit more than the precision, adding or subtracting one leads halfway to a
         // neighbour.
         let shift = number.precision + 1 - number.mantissa.bits();
@@ -66,12 +68,15 @@ impl Decimal {
             |mantissa: &BigUint| format!("{:0>1$}", expand(mantissa, exponent).0, upper.len());
         let lower = padded(&(&middle - 1_u8));
         let own = padded(&middle);
+
         let length = |digits: &str| digits.trim_end_matches('0').len();
         let lower_length = length(&lower);
         let upper_length = length(&upper);
         let includes_bounds = shift > 1;
         let decimal = Self::new(&own, places);
         let zeros = own.len() - own.trim_start_matches('0').len();
+
+        // Stop at the first digit where rounding down or up stays between the two halfway points.
         for (count, ((low, digit), high)) in
             (1..).zip(lower.bytes().zip(own.bytes()).zip(upper.bytes()))
         {
@@ -103,6 +108,7 @@ impl Decimal {
         self.cut(count, up)
     }
 
+    /// Keeps the first `count` digits, and adds one to the last of them if `up` is set.
     fn cut(mut self, count: usize, up: bool) -> Self {
         self.digits.truncate(count);
         while self
@@ -127,6 +133,7 @@ impl Decimal {
         self.digits.len() as i64
     }
 
+    /// The digit at `index`, or `0` outside the stored digits.
     fn digit(&self, index: i64) -> char {
         usize::try_from(index)
             .ok()
@@ -134,7 +141,8 @@ impl Decimal {
             .map_or('0', |digit| char::from(*digit))
     }
 
-    /// The digits with a point in front of the one at `point`.
+    /// Writes the digits with a point before the one at index `point`, and `places` digits after
+    /// it.
     fn with_point(&self, point: i64, places: i64) -> String {
         let whole = ((point - 1).min(0)..point).map(|index| self.digit(index));
         whole

@@ -64,6 +64,7 @@ impl Number {
         }
     }
 
+    /// Computes `±dividend / divisor × 2^exponent`, rounded to `precision` bits.
     fn quotient(
         negative: bool,
         dividend: &BigUint,
@@ -105,7 +106,8 @@ impl Number {
         Self::read(text).ok().flatten()
     }
 
-    /// `None` if the text is not a number, and an error if it is one that is out of range.
+    /// Parses a decimal number, with an optional exponent of ten (`e`) or of two (`p`). Returns
+    /// `None` if the text is not a number, and an error if the number is out of range.
     pub(crate) fn read(text: &str) -> Result<Option<Self>> {
         let negative = text.starts_with('-');
         let unsigned = text.strip_prefix(['-', '+']).unwrap_or(text);
@@ -124,10 +126,13 @@ impl Number {
         let Ok(power) = power.parse::<i32>().map(i64::from) else {
             return Ok(None);
         };
+
         // A power that is far out of range is refused before it is computed.
         if text.len() > LONGEST_TEXT || power.abs() > RANGE / 3 + digits.len() as i64 {
             return Err(out_of_range());
         }
+
+        // A power of ten is a power of two, which goes into the exponent, times a power of five.
         let mantissa: BigUint = digits.parse().map_err(|_| out_of_range())?;
         let twos = power - fraction.len() as i64;
         let fives = if unsigned.contains(['p', 'P']) {
@@ -252,6 +257,7 @@ impl Number {
         self.round_to_integer(!self.negative)
     }
 
+    /// Rounds to a whole number, away from zero or towards it.
     fn round_to_integer(&self, away_from_zero: bool) -> Self {
         if self.exponent >= 0 {
             return Self {
@@ -341,7 +347,8 @@ impl Number {
         }
     }
 
-    /// It has the sign and the precision of `self`, and is `self` if `other` is zero.
+    /// The remainder of a division that rounds towards zero. It has the sign and the precision of
+    /// `self`, and is `self` if `other` is zero.
     pub(crate) fn remainder(&self, other: &Self) -> Result<Self> {
         if self.infinite || other.infinite {
             return fail("there is no remainder of a division with infinity");

@@ -178,6 +178,7 @@ impl<'e> ExpressionUses<'e> {
         uses
     }
 
+    /// Records the references and calls in `expression`, at any depth.
     fn visit(&mut self, expression: &'e Expression) {
         self.size += 1;
         with_stack(|| match &expression.kind {
@@ -225,6 +226,8 @@ impl<'e> ExpressionUses<'e> {
             .for_each(|expression| self.visit(expression));
     }
 
+    /// Records a call and visits its arguments. In the type argument of `convert`, names such as
+    /// `string` are not references.
     fn visit_call(&mut self, call: &'e Call) {
         self.calls.push(call);
         let ("convert" | "core::convert", [value, ty]) = (&*call.name, call.arguments.as_slice())
@@ -254,6 +257,7 @@ impl<'e> ExpressionUses<'e> {
         }
     }
 
+    /// Visits a `for`, whose variables hide those of the scope everywhere but in its collection.
     fn visit_for(&mut self, each: &'e For) {
         self.visit(&each.collection);
         let outer = self.bound.len();

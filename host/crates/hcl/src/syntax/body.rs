@@ -95,6 +95,7 @@ impl Body {
 }
 
 impl Content {
+    /// Fails if an attribute is set twice.
     pub(super) fn check_unique(self) -> Parsed<Self> {
         let mut seen = HashMap::new();
         for Attribute { name, .. } in &self.attributes {
@@ -158,6 +159,7 @@ impl Parser<'_> {
         })
     }
 
+    /// Parses the labels and the body of a block, after its `kind`.
     fn block(&mut self, kind: Label) -> Parsed<Block> {
         let mut labels = Vec::new();
         while !self.peek().starts_with('{') {
@@ -198,6 +200,8 @@ impl Parser<'_> {
         })
     }
 
+    /// Parses a block's label, which is a name or a quoted string. `what` describes the expected
+    /// input for an error.
     fn label(&mut self, what: &str) -> Parsed<Label> {
         let start = self.start();
         if !self.take("\"") {

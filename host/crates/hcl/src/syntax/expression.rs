@@ -37,6 +37,7 @@ pub(super) struct Iteration {
 }
 
 impl Iteration {
+    /// Completes the header to a `for` that yields `value`, without a key or a condition.
     pub(super) fn into_for(self, value: Expression) -> For {
         For {
             key_name: self.key_name,
@@ -60,6 +61,7 @@ impl Parser<'_> {
         }
     }
 
+    /// Makes an expression that spans from `start` to the end of what was last read.
     pub(super) fn finish(&self, start: usize, kind: ExpressionKind) -> Expression {
         Expression::new(kind, self.span_from(start))
     }
@@ -88,6 +90,8 @@ impl Parser<'_> {
         })
     }
 
+    /// Parses a chain of the operators in the first of `levels`. Its operands may use the later
+    /// levels, which bind more tightly.
     fn operation(&mut self, levels: &[&[(&str, Operator)]]) -> Parsed<Expression> {
         let Some((operators, higher)) = levels.split_first() else {
             return self.unary();
@@ -107,6 +111,7 @@ impl Parser<'_> {
         })
     }
 
+    /// Parses a term with its prefix operators and the steps after it.
     fn unary(&mut self) -> Parsed<Expression> {
         let start = self.start();
         let kind = if self.take("-") {
@@ -144,6 +149,7 @@ impl Parser<'_> {
         Ok(self.finish(start, kind))
     }
 
+    /// Parses an expression in which line breaks are spaces, and then the symbol `closing`.
     fn enclosed(&mut self, closing: &str) -> Parsed<Expression> {
         self.with_lines(false, |parser| {
             let inner = parser.expression()?;
@@ -180,6 +186,7 @@ impl Parser<'_> {
         })
     }
 
+    /// Parses the rest of a call, whose name starts with `name` and may go on after `::`.
     fn call(&mut self, start: usize, mut name: String) -> Parsed<ExpressionKind> {
         while self.take("::") {
             name.extend(["::", &self.identifier("the name of a function")?]);
@@ -206,6 +213,7 @@ impl Parser<'_> {
         Ok(ExpressionKind::Call(call.into()))
     }
 
+    /// Consumes a comma, or checks that `closing` comes next without consuming it.
     fn separator(&mut self, closing: &str) -> Parsed<()> {
         if self.take(",") || self.rest().starts_with(closing) {
             Ok(())
@@ -242,6 +250,8 @@ impl Parser<'_> {
         Ok(ExpressionKind::Object(items))
     }
 
+    /// Parses `key = value` or `key: value` in an object. As a key, `true`, `false` or `null` is a
+    /// name.
     fn item(&mut self) -> Parsed<Item> {
         let word = leading_identifier(self.peek());
         let mut key = self.expression()?;
@@ -275,6 +285,8 @@ impl Parser<'_> {
         })
     }
 
+    /// Parses a `for` expression after its keyword. `closing` is `]` for a tuple, and `}` for an
+    /// object.
     fn comprehension(&mut self, closing: &str) -> Parsed<ExpressionKind> {
         let iteration = self.iteration()?;
         self.require(":")?;
@@ -302,6 +314,7 @@ impl Parser<'_> {
         ))
     }
 
+    /// Parses any attributes, indexes and splats after a term. `[*]` takes all the steps after it.
     fn steps(&mut self) -> Parsed<Vec<Step>> {
         let mut steps = Vec::new();
         loop {
@@ -348,6 +361,7 @@ impl Parser<'_> {
         !self.peek().starts_with("...") && self.take(".")
     }
 
+    /// Parses the attribute in `.name`, or the index in `.0`.
     fn after_dot(&mut self) -> Parsed<StepKind> {
         let start = self.start();
         let rest = self.rest();

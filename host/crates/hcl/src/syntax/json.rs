@@ -118,6 +118,7 @@ impl<'t> JsonReader<'t> {
         })
     }
 
+    /// Parses items that are separated by commas, and the bracket `closing`.
     fn separated<T>(
         &mut self,
         closing: &str,
@@ -196,6 +197,8 @@ impl<'t> JsonReader<'t> {
         }
     }
 
+    /// Decodes the escape at the present backslash into `text`. Consecutive `\u` escapes are
+    /// decoded together, because two may form a surrogate pair.
     fn escape(&mut self, text: &mut String) -> Parsed<()> {
         let units: Vec<u16> = std::iter::from_fn(|| self.code_unit()).collect();
         if !units.is_empty() {
@@ -215,6 +218,7 @@ impl<'t> JsonReader<'t> {
         Ok(())
     }
 
+    /// Consumes a `\uXXXX` escape, if one comes next.
     fn code_unit(&mut self) -> Option<u16> {
         let digits = self
             .rest()

@@ -53,6 +53,8 @@ fn body(node: &JsonNode) -> Parsed<Body> {
     })
 }
 
+/// Reads JSON as a body. A property holds blocks if `labels` gives a number of labels for its name,
+/// and is an attribute otherwise. A property named `//` is a comment.
 pub(super) fn content(node: &JsonNode, labels: &dyn Fn(&str) -> Option<usize>) -> Parsed<Content> {
     let mut content = Content::default();
     for property in properties(node)?
@@ -111,8 +113,9 @@ fn properties(node: &JsonNode) -> Parsed<Vec<&Property>> {
     Ok(all)
 }
 
-/// Each of the `count` labels of a block is a level of objects, and then comes its body or an array
-/// of bodies.
+/// Adds the blocks in `node` to `found`. Each of a block's `count` labels is one level of objects,
+/// and `labels` has those of the levels above. After the last label comes a body, an array of
+/// bodies, or null for none.
 fn blocks(
     kind: &Label,
     labels: &[Label],
@@ -133,6 +136,7 @@ fn blocks(
         }
         return Ok(());
     }
+
     let properties = properties(node)?;
     if properties.is_empty() {
         return Err(syntax_error(
@@ -172,6 +176,8 @@ fn expression(node: &JsonNode) -> Expression {
     Expression::new(kind, node.span)
 }
 
+/// Makes the expression for a JSON string, whose `span` includes the quotes. Its parts get exact
+/// spans only if it has no escapes.
 fn string(text: &Arc<str>, span: Span) -> Expression {
     // Every escape is longer than what it stands for.
     let has_escapes = text.len() + 2 < (span.end - span.start) as usize;

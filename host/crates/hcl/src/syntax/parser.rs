@@ -126,6 +126,7 @@ impl<'t> Parser<'t> {
         )
     }
 
+    /// The error for finding something other than `what` at the present position.
     pub(super) fn expected(&self, what: &str) -> Diagnostic {
         let found = match self.rest().chars().next() {
             None => "the end of the text".to_owned(),
@@ -215,6 +216,7 @@ impl<'t> Parser<'t> {
         self.deeper_by(1, inside)
     }
 
+    /// Runs `inside` with the nesting depth raised by `levels`, or fails if that exceeds the limit.
     pub(super) fn deeper_by<T>(
         &mut self,
         levels: usize,
@@ -229,6 +231,8 @@ impl<'t> Parser<'t> {
         result
     }
 
+    /// Runs `inside` with line breaks ending items if `matter` is set, and otherwise counting as
+    /// spaces.
     pub(super) fn with_lines<T>(
         &mut self,
         matter: bool,

@@ -61,6 +61,7 @@ impl Parser<'_> {
         assemble(pieces)
     }
 
+    /// Reads a template that starts at the offset `opening` as a flat list, and consumes its `end`.
     fn pieces(&mut self, opening: usize, end: TemplateEnd<'_>) -> Parsed<Pieces> {
         let opening = self.span_from(opening);
         let mut pieces = Pieces::new();
@@ -99,6 +100,8 @@ impl Parser<'_> {
         Ok(pieces)
     }
 
+    /// Consumes the end of the template if it comes next, and returns whether it did. Fails if the
+    /// template that starts at `opening` can no longer be closed.
     fn take_end(&mut self, end: TemplateEnd<'_>, starts_line: bool, opening: Span) -> Parsed<bool> {
         let rest = self.rest();
         let length = match end {
@@ -156,6 +159,7 @@ impl Parser<'_> {
         Ok(text)
     }
 
+    /// Decodes the escape at the present backslash.
     fn escape(&mut self) -> Parsed<char> {
         let rest = self.rest();
         let code = |length: usize| {
@@ -223,8 +227,8 @@ fn starts_sequence(text: &str) -> bool {
     text.starts_with("${") || text.starts_with("%{")
 }
 
-/// Removes the indentation that all lines have, except those that are blank. A line whose start `~`
-/// has joined to the last is none.
+/// Removes the indentation that all lines of a `<<-` heredoc share, ignoring blank lines. A line
+/// that `~` has joined to the previous one does not count.
 fn unindent(pieces: &mut Pieces) {
     let mut lines = Vec::new();
     let mut least = usize::MAX;
@@ -249,6 +253,7 @@ fn unindent(pieces: &mut Pieces) {
     }
 }
 
+/// Builds the expression for a whole template. A single interpolation keeps the type of its value.
 fn assemble(mut pieces: Pieces) -> Parsed<ExpressionKind> {
     if matches!(pieces.as_slice(), [(TemplatePiece::Interpolation(_), _)])
         && let Some((TemplatePiece::Interpolation(inner), _)) = pieces.pop()
@@ -266,7 +271,8 @@ fn assemble(mut pieces: Pieces) -> Parsed<ExpressionKind> {
 
 type RemainingPieces = std::iter::Peekable<std::vec::IntoIter<(TemplatePiece, Span)>>;
 
-/// Reads up to a piece that ends a directive, and returns that too.
+/// Builds a template from `pieces`, up to an `else`, `endif` or `endfor` that it has not opened.
+/// Also returns that closing piece, or `None` if the pieces ran out.
 fn nest(pieces: &mut RemainingPieces) -> Parsed<(ExpressionKind, Option<(TemplatePiece, Span)>)> {
     let mut parts = Vec::new();
     let mut is_plain = true;
@@ -278,6 +284,7 @@ fn nest(pieces: &mut RemainingPieces) -> Parsed<(ExpressionKind, Option<(Templat
             piece,
             TemplatePiece::Interpolation(_) | TemplatePiece::If(_) | TemplatePiece::For(_)
         );
+
         parts.push(match piece {
             TemplatePiece::Text(mut text) => {
                 while let Some((TemplatePiece::Text(more), end)) =
@@ -303,6 +310,8 @@ fn nest(pieces: &mut RemainingPieces) -> Parsed<(ExpressionKind, Option<(Templat
             closing => break Some((closing, span)),
         });
     };
+
+    // Adjacent texts have been joined, so a plain template has at most one part.
     let kind = if is_plain {
         parts.pop().map_or_else(empty, |text| text.kind)
     } else {
@@ -315,6 +324,7 @@ fn empty() -> ExpressionKind {
     ExpressionKind::Literal(Value::string(""))
 }
 
+/// Builds the body of the directive at `opening`, and returns it with the piece that closes it.
 fn branch(opening: Span, pieces: &mut RemainingPieces) -> Parsed<(Expression, TemplatePiece)> {
     match with_stack(|| nest(pieces))? {
         (kind, Some((closing, end))) => Ok((Expression::new(kind, opening.to(end)), closing)),
@@ -322,6 +332,7 @@ fn branch(opening: Span, pieces: &mut RemainingPieces) -> Parsed<(Expression, Te
     }
 }
 
+/// Builds the conditional for an `%{if}` from the pieces up to its `%{endif}`.
 fn if_directive(
     condition: Expression,
     opening: Span,

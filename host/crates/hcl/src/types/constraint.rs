@@ -83,6 +83,7 @@ impl Constraint {
         }
     }
 
+    /// Reads a type at any depth. Unlike at the top, a bare `list` or `map` is an error.
     fn read(expression: &Expression, evaluator: &Evaluator<'_>) -> Parsed<Self> {
         with_stack(|| match &expression.kind {
             ExpressionKind::Variable(name) => match &**name {
@@ -103,6 +104,7 @@ impl Constraint {
         })
     }
 
+    /// Reads the type `name(argument)`, such as `list(string)`. `whole` is the call, for errors.
     fn construct(
         whole: &Expression,
         name: &str,
@@ -185,6 +187,8 @@ impl Constraint {
         }
     }
 
+    /// Adds the defaults to `value` and converts it to the constraint's type, reusing earlier
+    /// results.
     pub(crate) fn apply(&self, value: &Value, evaluator: &Evaluator<'_>) -> Result<Value> {
         let budget = &evaluator.budget;
         let compute = || match (value.data(), &self.parts) {
@@ -210,7 +214,8 @@ impl Constraint {
         convert(&self.complete(value, budget)?, &self.ty, budget)
     }
 
-    /// Adds the optional attributes. What does not fit is left for the conversion to report.
+    /// Adds the missing optional attributes to `value`, at any depth. What does not fit the
+    /// constraint is left for the conversion to report.
     fn complete(&self, value: &Value, budget: &Budget) -> Result<Value> {
         budget.spend(1)?;
         let part = |index, part: &Value| {
@@ -219,6 +224,7 @@ impl Constraint {
                 |element| element.complete(part, budget),
             )
         };
+
         let completed = match (value.data(), &self.parts) {
             (_, ConstraintParts::None) => return Ok(value.clone()),
             _ if *value.ty() == self.ty && !self.ty.has_dynamic() && !self.has_defaults() => {
@@ -275,10 +281,13 @@ impl Constraint {
             }
             _ => return Ok(value.clone()),
         };
+
         budget.admit(&completed)?;
         Ok(completed.marked(value.marks()))
     }
 
+    /// Like [`Constraint::complete`] for a type, which is all that a null, an unknown value or an
+    /// empty collection has.
     fn complete_type(&self, ty: &Type, budget: &Budget) -> Result<Type> {
         budget.spend(1)?;
         let part = |index, part: &Type| {
@@ -287,6 +296,7 @@ impl Constraint {
                 |element| element.complete_type(part, budget),
             )
         };
+
         Ok(match (ty, &self.parts) {
             (_, ConstraintParts::Object(fields)) if ty.is_mapping() => {
                 let mut attributes = Vec::new();
@@ -334,6 +344,7 @@ impl Constraint {
 }
 
 impl Field {
+    /// Reads the type of an attribute, which may be `optional(type)` or `optional(type, default)`.
     fn read(expression: &Expression, evaluator: &Evaluator<'_>) -> Parsed<Self> {
         let arguments = match &expression.kind {
             ExpressionKind::Call(call) if &*call.name == "optional" => call.arguments.as_slice(),
@@ -377,7 +388,8 @@ impl Field {
         })
     }
 
-    /// `None` if the attribute is required and missing.
+    /// Completes the `given` value of the attribute, or returns the default if the value is missing
+    /// or null. Returns `None` if the attribute is required and missing.
     fn complete(&self, given: Option<&Value>, budget: &Budget) -> Option<Result<Value>> {
         let has_default = self
             .default
@@ -402,6 +414,7 @@ impl Field {
     }
 }
 
+/// The error for a type `name` that does not exist, or is written in the wrong form.
 fn misused(expression: &Expression, name: &str) -> Diagnostic {
     let example = match name {
         "optional" => {

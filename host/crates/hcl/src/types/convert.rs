@@ -9,10 +9,13 @@ use crate::limits::Budget;
 use crate::number::Number;
 use crate::value::{Data, Entries, Name, Refinement, Value};
 
+/// Converts `value` to the type `target`, keeping its marks. Where `target` says `any`, the value
+/// keeps its own type.
 pub(crate) fn convert(value: &Value, target: &Type, budget: &Budget) -> Result<Value> {
     if *target == Type::Dynamic || value.ty() == target {
         return Ok(value.clone());
     }
+
     budget.spend(1)?;
     let converted = match (value.data(), target) {
         (Data::Null, _) => Value::null(convert_type_only(value, target, budget)?),
@@ -39,6 +42,8 @@ pub(crate) fn convert(value: &Value, target: &Type, budget: &Budget) -> Result<V
                 ));
             }
         },
+
+        // The unknown elements of a set may turn out to be equal, so the list is unknown.
         (Data::Sequence(_), Type::List(_)) if !value.has_known_length() => {
             Value::unknown(convert_type_only(value, target, budget)?)
         }
@@ -110,6 +115,7 @@ fn convert_type_only(value: &Value, target: &Type, budget: &Budget) -> Result<Ty
     Ok(ty)
 }
 
+/// Converts an unknown value. Keeps whether it can be null, and the bounds on its length.
 fn convert_unknown(value: &Value, target: &Type, budget: &Budget) -> Result<Value> {
     let known = value.bounds();
     let (min_length, max_length) = match value.ty() {
@@ -135,7 +141,8 @@ fn convert_unknown(value: &Value, target: &Type, budget: &Budget) -> Result<Valu
     ))
 }
 
-/// Converts the parts of `whole`, in their order.
+/// Converts each part of `whole` to the type that it is paired with. A failure names the part's key
+/// or index.
 fn convert_parts<'v>(
     whole: &Value,
     parts: impl Iterator<Item = (&'v Value, &'v Type)>,
@@ -156,7 +163,8 @@ fn convert_parts<'v>(
         .collect()
 }
 
-/// Converts the parts of `whole` to one type, which fits `element`.
+/// Converts the parts of `whole` to one type that fits `element`, the element type of `target`.
+/// Returns that type and the converted parts.
 fn to_elements<'v>(
     whole: &Value,
     parts: impl ExactSizeIterator<Item = &'v Value>,
@@ -173,11 +181,14 @@ fn to_elements<'v>(
             Vec::new(),
         ));
     }
+
     budget.spend(parts.len())?;
     let parts = convert_parts(whole, parts.map(|part| (part, element)), budget)?;
     if !element.has_dynamic() {
         return Ok((element.clone(), parts));
     }
+
+    // `element` contains `any`, so the parts may still have different types.
     let differing = || {
         Failure::new(format!(
             "the elements of {} must all have the same type",
@@ -198,6 +209,7 @@ fn to_elements<'v>(
         let unified = unify(&typed, budget).ok_or_else(differing)?;
         parts = convert_parts(whole, parts.iter().map(|part| (part, &unified)), budget)?;
     }
+
     let element = parts.first().map_or(&unified, Value::ty).clone();
     if parts.iter().all(|part| *part.ty() == element) {
         Ok((element, parts))
@@ -243,6 +255,8 @@ pub(crate) fn converted_type(from: &Type, target: &Type, budget: &Budget) -> Opt
     }
 }
 
+/// The element type that results from converting `from` to a collection of `element`, or `None` if
+/// that is impossible.
 fn element_type(from: &Type, element: &Type, budget: &Budget) -> Option<Type> {
     let parts: Vec<Type> = from
         .parts()

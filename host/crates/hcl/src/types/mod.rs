@@ -98,6 +98,7 @@ impl Type {
         *self == Self::Dynamic || self.parts().any(Self::has_dynamic)
     }
 
+    /// The size of the type in the units of [`crate::limits`], and how deeply it is nested.
     pub(crate) fn size_and_depth(&self) -> (usize, usize) {
         let names = if let Self::Object(attributes) = self {
             attributes.keys().map(|name| name.len() / UNIT_BYTES).sum()

@@ -8,7 +8,8 @@ use std::mem::discriminant;
 use super::{Type, converted_type};
 use crate::limits::Budget;
 
-/// `None` if there is no such type, or if the budget is used up.
+/// Finds the type to which all of `types` can be converted. Returns `None` if there is no such
+/// type, or if the budget is used up.
 pub(crate) fn unify(types: &[&Type], budget: &Budget) -> Option<Type> {
     budget.spend(types.len()).ok()?;
     let typed: Vec<&Type> = types
@@ -37,6 +38,8 @@ pub(crate) fn unify(types: &[&Type], budget: &Budget) -> Option<Type> {
     with_collections(types, budget).or_else(|| most_general(types, budget))
 }
 
+/// Unifies types that are all of the same kind as `first`, such as all tuples. Tuples or objects of
+/// one shape are unified part by part, and anything else becomes a collection.
 fn of_one_kind(first: &Type, types: &[&Type], budget: &Budget) -> Option<Type> {
     if types.iter().all(|ty| *ty == first) {
         return Some(first.clone());
@@ -119,7 +122,7 @@ fn most_general(types: &[&Type], budget: &Budget) -> Option<Type> {
         .cloned()
 }
 
-/// Lower is better.
+/// The sort key that puts more general types first.
 fn preference(ty: &Type) -> Vec<u8> {
     let rank = match ty {
         Type::String | Type::List(_) | Type::Map(_) => 0,

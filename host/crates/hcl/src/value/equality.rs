@@ -4,7 +4,8 @@ use super::{Data, Value};
 use crate::types::Type;
 
 impl Value {
-    /// `None` if it depends on something unknown. Marks are ignored.
+    /// Evaluates `self == other`, ignoring marks. Returns `None` if the result depends on something
+    /// unknown.
     pub fn equals(&self, other: &Self) -> Option<bool> {
         match (&self.data, &other.data) {
             (Data::Unknown(_), Data::Unknown(_)) => None,
@@ -23,6 +24,7 @@ impl Value {
         }
     }
 
+    /// Like [`Value::equals`], for values whose types are already known to be equal.
     fn equals_of_same_type(&self, other: &Self) -> Option<bool> {
         match (&self.data, &other.data) {
             (Data::Bool(a), Data::Bool(b)) => Some(a == b),
@@ -59,6 +61,7 @@ impl Value {
         }
     }
 
+    /// Whether the value contains an unknown value whose type is not fully known.
     fn has_untyped_part(&self) -> bool {
         match &self.data {
             _ if self.is_wholly_known() => false,

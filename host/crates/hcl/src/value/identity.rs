@@ -16,6 +16,8 @@ impl Value {
     }
 }
 
+/// Whether `a` and `b` are interchangeable. `compared` counts the parts seen so far, and the answer
+/// is false once they exceed [`MAXIMUM_PARTS`].
 fn identical(a: &Value, b: &Value, compared: &mut usize) -> bool {
     *compared += 1;
     if *compared > MAXIMUM_PARTS || a.marks != b.marks || a.size() != b.size() {

@@ -80,6 +80,7 @@ impl PartsSummary {
         }
     }
 
+    /// Adds an element, or an entry with its `key`, to the summary of a collection.
     fn with(self, key: &str, part: &Value) -> Self {
         Self {
             size: self

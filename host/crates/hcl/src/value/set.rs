@@ -12,7 +12,8 @@ use crate::number::Notation;
 use crate::types::Type;
 
 impl Value {
-    /// The elements must have the type `element`. Their marks move to the set.
+    /// Makes a set, sorting the elements and dropping known duplicates. The elements must have the
+    /// type `element`. Their marks move to the set.
     pub fn set(element: Type, elements: Vec<Self>) -> Self {
         let marks: Marks = elements.iter().map(Self::all_marks).collect();
         let mut members: Vec<SetMember> = elements.iter().map(SetMember::new).collect();
@@ -31,10 +32,11 @@ impl Value {
     }
 }
 
+/// An element of a set, with the texts by which collections are ordered.
 struct SetMember {
     value: Value,
     text: String,
-    /// The text has ten digits of each number. These are all of them.
+    /// All digits of the numbers in the value, to break ties: `text` has only ten of each.
     digits: String,
 }
 
@@ -51,6 +53,7 @@ impl SetMember {
         member
     }
 
+    /// Appends the text that stands for `value` in the order of a set.
     fn write(&mut self, value: &Value) {
         match &value.data {
             Data::Null => self.text.push('~'),

@@ -38,7 +38,7 @@ impl Symbol {
         }
     }
 
-    /// The second one is the distance.
+    /// The symbol for a piece's byte or length, and the symbol for its distance if it is a copy.
     fn of(piece: Piece) -> (Self, Option<Self>) {
         match piece {
             Piece::Byte(byte) => (Self::plain(byte.into()), None),
@@ -53,6 +53,7 @@ impl Symbol {
         }
     }
 
+    /// The symbol's word in `code`, followed by its extra bits.
     fn fields(self, code: &HuffmanCode) -> [BitField; 2] {
         [
             (code.words[self.number], code.lengths[self.number]),
@@ -71,6 +72,8 @@ fn count(symbols: impl Iterator<Item = Symbol>) -> Vec<usize> {
     if counts.is_empty() { vec![1] } else { counts }
 }
 
+/// The header of a compressed block, and its codes for literals and lengths (`main`) and for
+/// distances.
 struct BlockEncoding {
     header: Vec<BitField>,
     main: HuffmanCode,
@@ -78,6 +81,7 @@ struct BlockEncoding {
 }
 
 impl BlockEncoding {
+    /// The predefined codes of RFC 1951, section 3.2.6.
     fn fixed() -> Self {
         let runs = [(8, 144), (9, 112), (7, 24), (8, 8)];
         Self {
@@ -91,6 +95,7 @@ impl BlockEncoding {
         }
     }
 
+    /// The given codes, with a header that describes them as in RFC 1951, section 3.2.7.
     fn dynamic(main: HuffmanCode, distances: HuffmanCode) -> Self {
         let runs = run_lengths(&[&main.lengths[..], &distances.lengths].concat());
         let code = HuffmanCode::optimal(&count(runs.iter().copied()), 7);
@@ -114,6 +119,8 @@ impl BlockEncoding {
     }
 }
 
+/// Compresses the code lengths for a header. Symbol 16 repeats the previous length, and 17 and 18
+/// stand for short and long runs of zeros.
 fn run_lengths(lengths: &[usize]) -> Vec<Symbol> {
     let mut symbols = Vec::new();
     for run in lengths.chunk_by(usize::eq) {
@@ -158,12 +165,15 @@ impl BitWriter {
         }
     }
 
+    /// Writes an uncompressed block, whose header is padded to a whole byte.
     fn store(&mut self, text: &[u8]) {
         let header = (self.pending.1 + 3).next_multiple_of(8) - self.pending.1;
         self.write([(0, header), (text.len(), 16), (text.len() ^ 0xffff, 16)]);
         self.bytes.extend(text);
     }
 
+    /// Writes `pieces` as one block in the shortest encoding. `text` is what they stand for, if the
+    /// block may be stored uncompressed.
     pub(super) fn block(&mut self, pieces: &[Piece], text: Option<&[u8]>) {
         let mut symbols: Vec<_> = pieces.iter().copied().map(Symbol::of).collect();
         symbols.push((Symbol::plain(END_OF_BLOCK), None));
@@ -176,6 +186,7 @@ impl BitWriter {
             .sum();
         let main = count(main);
         let distances = count(distances);
+
         let cost = |encoding: &BlockEncoding| {
             let header: usize = encoding.header.iter().map(|(_, width)| width).sum();
             header + encoding.main.cost(&main) + encoding.distances.cost(&distances) + extra
@@ -190,6 +201,7 @@ impl BitWriter {
         {
             return self.store(text);
         }
+
         self.write(best.header);
         for (first, distance) in symbols {
             self.write(first.fields(&best.main));
@@ -201,6 +213,7 @@ impl BitWriter {
         }
     }
 
+    /// Ends the output with an empty stored block, which aligns it to a byte.
     pub(super) fn flush(mut self) -> Vec<u8> {
         self.store(&[]);
         self.bytes

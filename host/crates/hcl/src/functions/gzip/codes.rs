@@ -9,6 +9,7 @@ pub(super) struct HuffmanCode {
 }
 
 impl HuffmanCode {
+    /// The canonical code in which each symbol's word has the given length.
     pub(super) fn with_lengths(lengths: Vec<usize>) -> Self {
         let mut symbols: Vec<usize> = (0..lengths.len())
             .filter(|symbol| lengths[*symbol] > 0)
@@ -31,6 +32,9 @@ impl HuffmanCode {
         let symbols: Vec<_> = symbols
             .map(|(symbol, count)| (*count, Some(symbol)))
             .collect();
+
+        // Each row has the symbols and the pairs ("packages") of the row before, sorted by weight.
+        // A package has `None` in place of a symbol.
         let mut rows: Vec<Vec<(usize, Option<usize>)>> = Vec::new();
         for _ in 0..symbols.len().saturating_sub(1).clamp(1, longest) {
             let pairs = rows.last().into_iter().flat_map(|row| row.as_chunks().0);
@@ -40,6 +44,9 @@ impl HuffmanCode {
             row.sort_unstable();
             rows.push(row);
         }
+
+        // A symbol's length is the number of rows in which it is chosen. Choosing a package chooses
+        // two entries of the row before.
         let mut lengths = vec![0; counts.len()];
         let mut wanted = 2 * symbols.len().max(2) - 2;
         for row in rows.iter().rev() {

@@ -29,7 +29,8 @@ impl Piece {
     }
 }
 
-/// Passes on the pieces of each block, and its text if that may be stored uncompressed.
+/// Divides `text` into blocks, and calls `emit` with the pieces of each. The second argument is the
+/// block's text, if Go's compressor would still have it to store uncompressed.
 pub(super) fn for_each_block(text: &[u8], mut emit: impl FnMut(&[Piece], Option<&[u8]>)) {
     let finder = MatchFinder::new(text);
     let mut pieces = Vec::new();
@@ -80,13 +81,15 @@ impl<'t> MatchFinder<'t> {
         }
     }
 
-    /// The first position that Go still has when it is at this one. It holds two windows, and drops
-    /// one shortly before it reaches their end, if more text follows.
+    /// The first position that is still in the buffer of Go's compressor when it has reached `at`.
+    /// The buffer holds two windows, and drops one shortly before their end if more text follows.
     fn horizon(&self, at: usize) -> usize {
         let needed = (at + SHORTEST + LONGEST).min(self.text.len());
         needed.div_ceil(WINDOW).saturating_sub(2) * WINDOW
     }
 
+    /// The longest copy that Go's compressor would find for the text at `at`, or else the byte
+    /// there.
     fn best(&self, at: usize) -> Piece {
         let wanted = &self.text[at..self.text.len().min(at + LONGEST)];
         let first = self.horizon(at).max(at.saturating_sub(WINDOW));

@@ -32,6 +32,8 @@ pub(super) const FUNCTIONS: &[Function] = &[function(
     compress,
 )];
 
+/// `base64gzip(text)`. The host may choose the bytes of another compressor, if objects already hold
+/// them.
 fn compress(args: &Arguments<'_>) -> Result<Value> {
     let text = args.text(0)?.as_bytes();
     args.budget().spend(1000 + text.len())?;
@@ -49,14 +51,14 @@ fn compress(args: &Arguments<'_>) -> Result<Value> {
     )))
 }
 
-/// The result ends with a flush, and lacks a last block.
+/// Compresses `text` as Go does. The result ends with a flush, and lacks a last block.
 fn deflate(text: &[u8]) -> Vec<u8> {
     let mut bits = BitWriter::default();
     matches::for_each_block(text, |pieces, source| bits.block(pieces, source));
     bits.flush()
 }
 
-/// The same with the compressor of earlier releases.
+/// Like [`deflate`], with the compressor that earlier releases of pravo used.
 fn deflate_as_earlier(text: &[u8]) -> std::io::Result<Vec<u8>> {
     let mut encoder = DeflateEncoder::new(Vec::new(), Compression::default());
     encoder.write_all(text)?;
@@ -64,7 +66,8 @@ fn deflate_as_earlier(text: &[u8]) -> std::io::Result<Vec<u8>> {
     Ok(encoder.get_ref().clone())
 }
 
-/// The header names neither a time nor a system.
+/// Adds gzip's header, last block and trailer to `deflated`, and encodes the result in Base64. The
+/// header names neither a time nor a system.
 fn framed(text: &[u8], deflated: &[u8]) -> String {
     const HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff];
     const LAST_BLOCK: [u8; 5] = [1, 0, 0, 0xff, 0xff];

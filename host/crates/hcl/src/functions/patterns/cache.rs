@@ -19,6 +19,8 @@ const LONGEST_PATTERN: usize = 64 << 10;
 pub struct PatternCache(Arc<Mutex<HashMap<String, Arc<Pattern>>>>);
 
 impl PatternCache {
+    /// Returns the compiled pattern for `source`, and charges `budget` if it has to be compiled. A
+    /// full cache is emptied.
     pub(super) fn get(&self, source: &str, budget: &Budget) -> Result<Arc<Pattern>> {
         let mut cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(pattern) = cache.get(source) {

@@ -38,6 +38,7 @@ impl<'t> Cursor<'t> {
             .is_none_or(|c| is_blank(c) || is_break(c))
     }
 
+    /// Whether the cursor is at a `---` or `...` that starts or ends a document.
     pub(super) fn is_at_marker(&self) -> bool {
         self.column == 0
             && (self.rest.starts_with("---") || self.rest.starts_with("..."))
@@ -66,6 +67,7 @@ impl<'t> Cursor<'t> {
         self.peek() == Some(wanted) && self.take_char().is_some()
     }
 
+    /// Consumes a line break, if there is one. Returns it as `\n`, except for U+2028 and U+2029.
     pub(super) fn line_break(&mut self) -> Option<char> {
         let found = self.peek().filter(|c| is_break(*c))?;
         self.take(if self.rest.starts_with("\r\n") {
@@ -93,7 +95,8 @@ impl<'t> Cursor<'t> {
         Ok(())
     }
 
-    /// Skips white space. Returns the blanks in the present line, and the line breaks.
+    /// Skips white space. Returns the blanks in the present line, and the line breaks. A tab before
+    /// column `margin` of a later line is an error.
     fn gap(&mut self, margin: usize) -> Result<(&'t str, String)> {
         let blanks = self.take_while(is_blank);
         let mut breaks = String::new();
@@ -144,6 +147,7 @@ impl<'t> Cursor<'t> {
         Ok((text, !breaks.is_empty()))
     }
 
+    /// Reads a scalar in single or double quotes, starting at the opening quote.
     pub(super) fn quoted(&mut self) -> Result<String> {
         let quote = self.take_char();
         let mut text = String::new();
@@ -170,6 +174,7 @@ impl<'t> Cursor<'t> {
         }
     }
 
+    /// Reads what follows a backslash in double quotes. Returns `None` if the escape is invalid.
     fn escape(&mut self) -> Option<char> {
         let kind = self.take_char()?;
         let mut code = |digits| {
@@ -190,9 +195,12 @@ impl<'t> Cursor<'t> {
         }
     }
 
-    /// A scalar that starts with `|` or `>`.
+    /// Reads a scalar that starts with `|` or `>`. `margin` is the first column that is inside the
+    /// enclosing block.
     pub(super) fn block(&mut self, margin: usize) -> Result<String> {
         let folds = self.take_char() == Some('>');
+
+        // The header may say what happens to final line breaks, and how far the text is indented.
         let mut chomping = None;
         let mut indent = None;
         loop {
@@ -208,6 +216,8 @@ impl<'t> Cursor<'t> {
             self.take(1);
         }
         self.finish_line()?;
+
+        // Unless the header gives the indentation, the first line with text decides it.
         let mut text = String::new();
         let mut breaks = String::new();
         let widest = self.empty_lines(indent.unwrap_or(usize::MAX), &mut breaks)?;
@@ -225,6 +235,8 @@ impl<'t> Cursor<'t> {
             breaks = self.line_break().into_iter().collect();
             self.empty_lines(indent, &mut breaks)?;
         }
+
+        // `+` keeps all final line breaks and `-` none. The default keeps one.
         match chomping {
             Some('+') => text += &breaks,
             None if !text.is_empty() => text.extend(breaks.chars().next()),
@@ -233,7 +245,8 @@ impl<'t> Cursor<'t> {
         Ok(text)
     }
 
-    /// Skips them and the indentation of the next line. Returns the highest column on the way.
+    /// Skips empty lines, adding their line breaks to `breaks`, and then up to `indent` spaces of
+    /// the next line. Returns the highest column on the way.
     fn empty_lines(&mut self, indent: usize, breaks: &mut String) -> Result<usize> {
         let mut widest = 0;
         loop {

@@ -55,6 +55,7 @@ struct DocumentReader<'r> {
     call: &'r Arguments<'r>,
 }
 
+/// Builds the value of the only document in `tokens`. An error says in which line it is.
 pub(super) fn read(tokens: &[(Token<'_>, usize)], call: &Arguments<'_>) -> Result<Value> {
     let mut reader = DocumentReader {
         tokens,
@@ -98,6 +99,7 @@ impl<'r> DocumentReader<'r> {
         }
     }
 
+    /// Reads the directives and the root node, and checks that nothing follows.
     fn document(&mut self) -> Result<Value> {
         let mut directives = HashSet::new();
         loop {
@@ -147,6 +149,7 @@ impl<'r> DocumentReader<'r> {
         }
     }
 
+    /// Reads an alias, a collection or a scalar, and remembers the value under its anchor.
     fn node(&mut self, place: NodePosition) -> Result<Value> {
         if let Token::Alias(name) = self.peek() {
             self.advance();
@@ -155,6 +158,7 @@ impl<'r> DocumentReader<'r> {
                 _ => malformed("an alias must refer to an earlier value"),
             };
         }
+
         let (anchor, tag) = self.properties()?;
         self.call.budget().fit_depth(self.open.len())?;
         self.open.push(anchor);
@@ -181,7 +185,7 @@ impl<'r> DocumentReader<'r> {
         Ok(value)
     }
 
-    /// It is empty if another token follows.
+    /// Reads a scalar. If the next token is not one, the scalar is empty and nothing is consumed.
     fn scalar(&mut self, tag: Option<&str>) -> Result<Value> {
         let Token::Scalar { text, style } = self.peek() else {
             return Ok(scalars::resolve("", false, tag)?);
@@ -204,6 +208,7 @@ impl<'r> DocumentReader<'r> {
         })
     }
 
+    /// Reads the sequence or mapping that the next token, `start`, opens.
     fn collection(&mut self, start: &Token<'_>) -> Result<Value> {
         self.advance();
         let mut entries = Entries::new();
@@ -230,6 +235,7 @@ impl<'r> DocumentReader<'r> {
         Ok(Value::object(entries))
     }
 
+    /// Reads the elements of an indented sequence, each of which starts with `-`.
     fn elements(&mut self) -> Result<Value> {
         let mut elements = Vec::new();
         while self.eat(&Sign('-')) {
@@ -238,6 +244,7 @@ impl<'r> DocumentReader<'r> {
         Ok(Value::tuple(elements))
     }
 
+    /// Reads parts that are separated by commas, and the closing bracket `end`.
     fn separated<T>(
         &mut self,
         end: char,
@@ -253,6 +260,7 @@ impl<'r> DocumentReader<'r> {
         Ok(parts)
     }
 
+    /// Reads an element in brackets. `key: value` there is a mapping with one entry.
     fn flow_element(&mut self) -> Result<Value> {
         if *self.peek() != Sign('?') {
             return self.node(NodePosition::FlowElement);
@@ -262,7 +270,8 @@ impl<'r> DocumentReader<'r> {
         Ok(Value::object(pair))
     }
 
-    /// A later entry replaces an earlier one, and so does one that `<<` merges in.
+    /// Reads a key and its value into `entries`. A later entry replaces an earlier one, and so does
+    /// one that `<<` merges in.
     fn entry(&mut self, entries: &mut Entries, place: NodePosition) -> Result<()> {
         let may_have_value = self.eat(&Sign('?'));
         let (_, tag) = self.properties()?;

@@ -34,6 +34,7 @@ fn decode(args: &Arguments<'_>) -> Result<Value> {
     })
 }
 
+/// Whether `text` is valid YAML 1.2, as far as the budget allows checking.
 fn is_standard(args: &Arguments<'_>, text: &str) -> bool {
     !args.budget().is_stopped()
         && granit_parser::Parser::new_from_str(text)

@@ -13,7 +13,8 @@ use crate::number::Number;
 use crate::types::Type;
 use crate::value::Value;
 
-/// `tag` lacks the standard prefix. It counts only if the text does not speak for itself.
+/// Decides which value a scalar's text stands for. `tag` lacks the standard prefix. Except for
+/// `str` and `binary`, the tag counts only if the text does not speak for itself.
 pub(super) fn resolve(text: &str, is_quoted: bool, tag: Option<&str>) -> Result<Value> {
     let string = || Value::string(text);
     let misfit = || Failure::new("the value does not fit its tag");
@@ -23,6 +24,8 @@ pub(super) fn resolve(text: &str, is_quoted: bool, tag: Option<&str>) -> Result<
         None | Some("null" | "bool" | "int" | "float" | "timestamp") => {}
         Some(_) => return fail("this tag is not known"),
     }
+
+    // Only an empty text, or one that starts with these characters, can be a keyword or a number.
     if text
         .chars()
         .next()
@@ -42,6 +45,7 @@ pub(super) fn resolve(text: &str, is_quoted: bool, tag: Option<&str>) -> Result<
             return Ok(number.into());
         }
     }
+
     match tag {
         None => Ok(timestamp(text).unwrap_or_else(string)),
         Some("null") => Ok(Value::null(Type::Dynamic)),
@@ -77,6 +81,7 @@ fn unsigned(text: &str) -> &str {
     text.strip_prefix(['+', '-']).unwrap_or(text)
 }
 
+/// Whether `text` is a hexadecimal or octal integer with its prefix, and without a sign.
 fn has_base(text: &str) -> bool {
     [("0x", 16), ("0o", 8)].into_iter().any(|(prefix, base)| {
         text.strip_prefix(prefix)
@@ -99,7 +104,8 @@ fn integer(text: &str) -> Option<Value> {
     Number::from_integer(integer).ok().map(Value::from)
 }
 
-/// A time has a zone if and only if a `T` separates it from the date.
+/// Converts a date with an optional time to RFC 3339. A time must have a zone if and only if a `T`
+/// separates it from the date.
 fn timestamp(text: &str) -> Option<Value> {
     static FORM: LazyLock<Option<Regex>> = LazyLock::new(|| {
         Regex::new(
@@ -109,6 +115,9 @@ fn timestamp(text: &str) -> Option<Value> {
         )
         .ok()
     });
+
+    // The groups are: 1–3 the date, 4 the `T`, 5–7 the time, 8 the zone, 9 its minus sign, and
+    // 10–11 its hours and minutes.
     let parts = FORM.as_ref()?.captures(text)?;
     let has = |group| parts.get(group).is_some();
     let field = |group| {

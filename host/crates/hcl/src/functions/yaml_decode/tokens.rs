@@ -103,6 +103,7 @@ impl<'t> Lexer<'t> {
         !self.brackets.is_empty()
     }
 
+    /// The first column that is inside the innermost open block.
     fn margin(&self) -> usize {
         self.blocks.last().map_or(0, |column| column + 1)
     }
@@ -135,6 +136,7 @@ impl<'t> Lexer<'t> {
         }
     }
 
+    /// Forgets the node that might have been a key. Fails if it had to be one.
     fn drop_candidate(&mut self) -> Result<()> {
         match self.candidate.take() {
             Some(key) if key.must_be_key => {
@@ -144,6 +146,7 @@ impl<'t> Lexer<'t> {
         }
     }
 
+    /// Reads the next token. The implied tokens that precede it go directly into `self.tokens`.
     fn token(&mut self) -> Result<Token<'t>> {
         let start = self.cursor;
         let is_outside = start.is_at_marker() || start.column == 0 && start.rest.starts_with('%');
@@ -183,7 +186,8 @@ impl<'t> Lexer<'t> {
         Ok(Token::Sign(first))
     }
 
-    /// Adds what a `-`, `?` or `:` implies.
+    /// Inserts the tokens that a `-`, `?` or `:` implies: the start of a new block, and the `?`
+    /// before a key that only its colon reveals.
     fn entry(&mut self, sign: char) -> Result<()> {
         let here = self.cursor;
         let is_key = |key: &mut KeyCandidate<'_>| {
@@ -211,7 +215,8 @@ impl<'t> Lexer<'t> {
         Ok(())
     }
 
-    /// A token that a key can start with.
+    /// Reads a token that starts a node, and notes the node as a possible key if an entry can start
+    /// here.
     fn node(&mut self, first: char) -> Result<Token<'t>> {
         if std::mem::take(&mut self.is_at_entry) {
             self.drop_candidate()?;
@@ -283,7 +288,8 @@ impl<'t> Lexer<'t> {
         Ok(Token::Tag(if is_verbatim { "" } else { handle }, rest))
     }
 
-    /// A token that stands outside the documents.
+    /// Reads a token that stands outside the documents: a marker, a directive or the end of the
+    /// text.
     fn boundary(&mut self) -> Result<Token<'t>> {
         self.close_blocks(0);
         self.drop_candidate()?;
