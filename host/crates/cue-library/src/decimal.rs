@@ -73,13 +73,18 @@ pub(super) fn compare_decimals(a: &BigDecimal, b: &BigDecimal) -> Option<Orderin
             1
         }
     };
-    let (sa, sb) = (signs(a), signs(b));
-    if sa != sb || sa == 0 {
-        return Some(sa.cmp(&sb));
+    let a_sign = signs(a);
+    let b_sign = signs(b);
+    if a_sign != b_sign || a_sign == 0 {
+        return Some(a_sign.cmp(&b_sign));
     }
     let by_size = adjusted(a).cmp(&adjusted(b));
     if by_size != Ordering::Equal {
-        return Some(if sa < 0 { by_size.reverse() } else { by_size });
+        return Some(if a_sign < 0 {
+            by_size.reverse()
+        } else {
+            by_size
+        });
     }
     Some(a.cmp(b))
 }
@@ -103,8 +108,9 @@ pub(super) fn add_decimals(a: BigDecimal, b: BigDecimal) -> BigDecimal {
 
 /// Multiplies and keeps all decimal places: `1.0 * 1.50` is `1.500`.
 pub(super) fn multiply_decimals(a: BigDecimal, b: BigDecimal) -> BigDecimal {
-    let ((a, places), (b, more)) = (a.into_bigint_and_exponent(), b.into_bigint_and_exponent());
-    BigDecimal::new(a * b, places + more)
+    let (a_digits, a_scale) = a.into_bigint_and_exponent();
+    let (b_digits, b_scale) = b.into_bigint_and_exponent();
+    BigDecimal::new(a_digits * b_digits, a_scale + b_scale)
 }
 
 pub(super) fn divide_decimals(a: &BigDecimal, b: &BigDecimal) -> Option<BigDecimal> {

@@ -202,6 +202,8 @@ impl Number {
             Self::Decimal(value) => value.as_bigint_and_exponent().1,
             _ => 0,
         };
+
+        // A product whose exponent is out of range underflows to zero or overflows to infinity.
         match scale(self).checked_add(scale(other)) {
             Some(sum) if sum.unsigned_abs() < MAXIMUM_SCALE => {}
             Some(sum) if sum > 0 => return Self::from(BigDecimal::zero()),
@@ -224,12 +226,12 @@ impl Number {
 
     /// `x / y`, always as a decimal. `None` if `y` is zero.
     pub fn divide(&self, other: &Self) -> Option<Self> {
-        let (a, b) = (self.to_decimal()?, other.to_decimal()?);
+        let a = self.to_decimal()?;
+        let b = other.to_decimal()?;
         if b.is_zero() {
             return None;
         }
-        let inverse_free = divide_decimals(&a, &b)?;
-        Some(Self::from(inverse_free))
+        divide_decimals(&a, &b).map(Self::from)
     }
 
     /// Whether it is zero.
@@ -320,8 +322,10 @@ impl IntegerDivision {
                 return Some(Number::Int(result));
             }
         }
-        let (a, b) = (a.to_integer()?, b.to_integer()?);
-        let (quotient, remainder) = (&a / &b, &a % &b);
+        let a = a.to_integer()?;
+        let b = b.to_integer()?;
+        let quotient = &a / &b;
+        let remainder = &a % &b;
         Some(Number::from(match self {
             Self::Quo => quotient,
             Self::Rem => remainder,

@@ -46,7 +46,9 @@ impl<'t> CsvReader<'t> {
 
     fn take(&mut self, c: char) -> bool {
         let found = self.rest().starts_with(c);
-        self.at += usize::from(found) * c.len_utf8();
+        if found {
+            self.at += c.len_utf8();
+        }
         found
     }
 

@@ -110,17 +110,13 @@ fn separates_digits(text: &str) -> bool {
 }
 
 fn number(plain: &str) -> Resolved {
-    let float = || {
-        plain
-            .parse()
-            .ok()
-            .filter(|_| is_float(plain))
-            .map(Resolved::Float)
-    };
-    integer(plain)
-        .map(Resolved::Integer)
-        .or_else(float)
-        .unwrap_or(Resolved::String)
+    if let Some(whole) = integer(plain) {
+        return Resolved::Integer(whole);
+    }
+    match plain.parse() {
+        Ok(float) if is_float(plain) => Resolved::Float(float),
+        _ => Resolved::String,
+    }
 }
 
 fn as_kind(resolved: Resolved, kind: &str) -> Option<Resolved> {

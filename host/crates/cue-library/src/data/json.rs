@@ -133,7 +133,9 @@ impl<'t> JsonReader<'t> {
     /// Takes a byte if it is next.
     fn take(&mut self, byte: u8) -> bool {
         let found = self.peek() == Some(byte);
-        self.at += usize::from(found);
+        if found {
+            self.at += 1;
+        }
         found
     }
 
@@ -258,7 +260,10 @@ impl<'t> JsonReader<'t> {
             match self.peek() {
                 Some(b'"') => {
                     self.at += 1;
-                    return lone.map_or(Ok(out), Err);
+                    return match lone {
+                        Some(error) => Err(error),
+                        None => Ok(out),
+                    };
                 }
                 Some(b'\\') => match self.escape()? {
                     Some(c) => out.push(c),

@@ -31,9 +31,10 @@ pub(super) fn read(text: &str, style: ScalarStyle, tag: Option<&str>) -> Result<
         None if !matches!(style, ScalarStyle::Plain { .. }) => "str",
         None if text == "<<" => "merge",
         // A malformed YAML 1.1 octal such as `089` is a string, although it would parse as a float.
-        None => Some(resolve(text))
-            .filter(|kind| *kind != "float" || !is_any_octal(text))
-            .unwrap_or("str"),
+        None => match resolve(text) {
+            "float" if is_any_octal(text) => "str",
+            kind => kind,
+        },
     };
     let scalar = |value, label: &str| Scalar {
         value: Some(value),

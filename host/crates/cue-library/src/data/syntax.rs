@@ -63,7 +63,8 @@ impl SyntaxBuilder {
 
     fn expression(&self, value: &Value, locations: &Locations) -> Expression {
         let span = self.span(&locations.at);
-        let (open, close) = (Place::default(), Place::default());
+        let open = Place::default();
+        let close = Place::default();
         let mut parts = locations.parts.iter();
         let mut next = || {
             parts.next().map_or((span, locations), |part| {
@@ -104,7 +105,8 @@ impl SyntaxBuilder {
     }
 
     fn field(&self, name: &str, at: Span, value: &Value, locations: &Locations) -> Field {
-        let (space, comments) = (Space::Unset, Comments::default());
+        let space = Space::Unset;
+        let comments = Comments::default();
         let text = quote_label(name);
         let label = if text.starts_with('"') {
             Label::Literal(Literal {
@@ -123,7 +125,8 @@ impl SyntaxBuilder {
             })
         };
         let value = self.expression(value, locations);
-        let (colon, comments) = (Place::default(), Comments::default());
+        let colon = Place::default();
+        let comments = Comments::default();
         Field {
             span: at.to(value.span()),
             label,
@@ -151,7 +154,9 @@ impl SyntaxBuilder {
             _ => LiteralKind::String,
         };
         let written = |text: &str| {
-            let (text, space, comments) = (text.to_owned(), Space::Unset, Comments::default());
+            let text = text.to_owned();
+            let space = Space::Unset;
+            let comments = Comments::default();
             Expression::Literal(Box::new(Literal {
                 span,
                 space,
@@ -162,8 +167,9 @@ impl SyntaxBuilder {
         };
         match text.strip_prefix('-') {
             Some(positive) if matches!(value, Value::Number(_)) => {
-                let (place, operand, comments) =
-                    (Place::default(), written(positive), Comments::default());
+                let place = Place::default();
+                let operand = written(positive);
+                let comments = Comments::default();
                 Expression::Unary(Box::new(Unary {
                     span,
                     place,

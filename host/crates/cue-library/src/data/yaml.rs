@@ -299,7 +299,7 @@ impl Builder {
                         locations: built.locations,
                     };
                     match index {
-                        Some(index) => replace((fields, parts), index, (label, built.value), part),
+                        Some(index) => replace(fields, parts, index, label, built.value, part),
                         None => {
                             fields.push((label, built.value));
                             parts.push(part);
@@ -316,7 +316,7 @@ impl Builder {
                             .collect()
                     };
                     let index = index.get_or_insert_with(existing);
-                    merge((fields, parts), index, built.value, built.locations)
+                    merge(fields, parts, index, built.value, built.locations)
                         .map_err(|message| error_at(message, at))?;
                 }
             },
@@ -325,14 +325,13 @@ impl Builder {
     }
 }
 
-/// A mapping's fields and their locations.
-type Members<'m> = (&'m mut Fields, &'m mut Vec<EntryLocation>);
-
 /// Inserts or overwrites a field.
 fn replace(
-    (fields, parts): Members<'_>,
+    fields: &mut Fields,
+    parts: &mut Vec<EntryLocation>,
     index: &mut HashMap<Arc<str>, usize>,
-    (label, value): (Arc<str>, Value),
+    label: Arc<str>,
+    value: Value,
     part: EntryLocation,
 ) {
     let found = index.get(&label).copied();
@@ -351,20 +350,21 @@ fn replace(
 
 /// Applies a merge key (`<<`). In a list of mappings, earlier ones take precedence.
 fn merge(
-    (fields, parts): Members<'_>,
+    fields: &mut Fields,
+    parts: &mut Vec<EntryLocation>,
     index: &mut HashMap<Arc<str>, usize>,
     value: Value,
     locations: Locations,
 ) -> Result<(), &'static str> {
     match value {
         Value::Struct(others) => {
-            for (other, part) in others.into_iter().zip(locations.parts) {
-                replace((&mut *fields, &mut *parts), index, other, part);
+            for ((label, value), part) in others.into_iter().zip(locations.parts) {
+                replace(fields, parts, index, label, value, part);
             }
         }
         Value::List(elements) => {
             for (element, part) in elements.into_iter().zip(locations.parts).rev() {
-                merge((&mut *fields, &mut *parts), index, element, part.locations)?;
+                merge(fields, parts, index, element, part.locations)?;
             }
         }
         _ => return Err("<< needs a map or a list of maps"),

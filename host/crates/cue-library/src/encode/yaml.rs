@@ -46,7 +46,7 @@ fn members(
             long_key(out, name, value, depth)?;
             continue;
         }
-        key(out, name);
+        line(out, name);
         out.push(':');
         nested(out, value, depth)?;
     }
@@ -114,10 +114,6 @@ fn items(
         }
     }
     Ok(())
-}
-
-fn key(out: &mut String, name: &str) {
-    line(out, name);
 }
 
 fn scalar(out: &mut String, value: &Value, depth: usize) -> Result<(), NotConcrete> {

@@ -58,7 +58,8 @@ pub(super) static HMAC: Package = Package {
 };
 
 fn sign(a: &[Value], _: &mut dyn Host) -> Result {
-    let (key, data) = (args::bytes(a, 1)?, args::bytes(a, 2)?);
+    let key = args::bytes(a, 1)?;
+    let data = args::bytes(a, 2)?;
     let tag = match args::text(a, 0)? {
         "MD5" => tag::<md5::Md5>(key, data),
         "SHA1" => tag::<sha1::Sha1>(key, data),

@@ -18,7 +18,9 @@ const FUNCTIONS: &[Function] = &[
         string(html_escape(args::utf8(a, 0)?))
     }),
     function("Indent", &[BYTES, STRING, STRING], S, |a, host| {
-        let (text, prefix, indent) = (args::utf8(a, 0)?, args::text(a, 1)?, args::text(a, 2)?);
+        let text = args::utf8(a, 0)?;
+        let prefix = args::text(a, 1)?;
+        let indent = args::text(a, 2)?;
         args::check_size(host, text.len().saturating_mul(prefix.len() + 1))?;
         string(reformat(text, Some((prefix, indent)))?)
     }),

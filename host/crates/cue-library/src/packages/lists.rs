@@ -6,8 +6,8 @@
 use bigdecimal::BigDecimal;
 
 use super::arguments::{
-    self as args, ANY, CONSTRAINT, INT, LIST as LISTS, LOOSE_LIST as ELEMENTS, NUMBER, Result,
-    boolean, function, strings,
+    self as args, ANY, CONSTRAINT, INT, LIST as CONCRETE_LIST, LOOSE_LIST, NUMBER, Result, boolean,
+    function, strings,
 };
 use super::strings::MAXIMUM_REPEAT;
 use crate::builtin::{Demand, Failure, Function, Host, Package, Parameter};
@@ -57,7 +57,8 @@ const FUNCTIONS: &[Function] = &[
         extreme(a, std::cmp::Ordering::Greater)
     }),
     function("MaxItems", &[ELEMENTS, INT], B, |a, host| {
-        let (count, wanted) = (args::list(a, 0)?.len() as i64, args::integer(a, 1)?);
+        let count = args::list(a, 0)?.len() as i64;
+        let wanted = args::integer(a, 1)?;
         args::validator_result(host, count <= wanted, || {
             format!("len(list) > MaxItems({wanted}) ({count} > {wanted})")
         })
@@ -66,7 +67,8 @@ const FUNCTIONS: &[Function] = &[
         extreme(a, std::cmp::Ordering::Less)
     }),
     function("MinItems", &[ELEMENTS, INT], B, |a, host| {
-        let (count, wanted) = (args::list(a, 0)?.len() as i64, args::integer(a, 1)?);
+        let count = args::list(a, 0)?.len() as i64;
+        let wanted = args::integer(a, 1)?;
         if count >= wanted {
             return boolean(true);
         }
@@ -102,7 +104,8 @@ const FUNCTIONS: &[Function] = &[
         fold(a, Number::Int(0), Number::add)
     }),
     function("Take", &[ELEMENTS, INT], L, |a, _| {
-        let (elements, to) = (args::list(a, 0)?, index(a)?);
+        let elements = args::list(a, 0)?;
+        let to = index(a)?;
         Ok(Value::List(elements.get(..to).unwrap_or(elements).to_vec()))
     }),
     function("UniqueItems", &[ELEMENTS], B, unique),
@@ -167,7 +170,8 @@ fn unwrapped(element: &Value, kinds: Kinds, host: &mut dyn Host) -> Option<Value
 }
 
 fn concat(a: &[Value], host: &mut dyn Host) -> Result {
-    let (mut out, mut is_known) = (Vec::new(), true);
+    let mut out = Vec::new();
+    let mut is_known = true;
     for element in args::list(a, 0)? {
         match unwrapped(element, Kinds::TOP, host)
             .as_ref()
@@ -220,7 +224,8 @@ fn flatten(a: &[Value], host: &mut dyn Host) -> Result {
 }
 
 fn repeat(a: &[Value], host: &mut dyn Host) -> Result {
-    let (elements, count) = (args::list(a, 0)?, args::integer(a, 1)?);
+    let elements = args::list(a, 0)?;
+    let count = args::integer(a, 1)?;
     let Ok(times) = usize::try_from(count) else {
         return Err(Failure::eval("negative count"));
     };
@@ -245,11 +250,9 @@ fn repeat(a: &[Value], host: &mut dyn Host) -> Result {
 }
 
 fn slice(a: &[Value], _: &mut dyn Host) -> Result {
-    let (elements, from, to) = (
-        args::list(a, 0)?,
-        args::integer(a, 1)?,
-        args::integer(a, 2)?,
-    );
+    let elements = args::list(a, 0)?;
+    let from = args::integer(a, 1)?;
+    let to = args::integer(a, 2)?;
     if from < 0 {
         return Err(Failure::eval("negative index"));
     }
@@ -262,11 +265,9 @@ fn slice(a: &[Value], _: &mut dyn Host) -> Result {
 }
 
 fn range(a: &[Value], host: &mut dyn Host) -> Result {
-    let (start, end, step) = (
-        args::decimal(a, 0)?,
-        args::decimal(a, 1)?,
-        args::decimal(a, 2)?,
-    );
+    let start = args::decimal(a, 0)?;
+    let end = args::decimal(a, 1)?;
+    let step = args::decimal(a, 2)?;
     let zero = BigDecimal::from(0);
     if step == zero {
         return Err(Failure::eval("step must be non zero"));
@@ -329,7 +330,8 @@ fn duplicate_message(value: &Value, first: usize, second: usize) -> String {
 }
 
 fn match_count(a: &[Value], host: &mut dyn Host) -> Result {
-    let (wanted, pattern) = (args::constraint(a, 1)?, args::constraint(a, 2)?);
+    let wanted = args::constraint(a, 1)?;
+    let pattern = args::constraint(a, 2)?;
     let mut count = 0;
     for element in args::list(a, 0)? {
         match host.accepts(pattern, element, Demand::Present) {

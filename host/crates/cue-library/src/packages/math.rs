@@ -54,7 +54,8 @@ const FUNCTIONS: &[Function] = &[
         round_to_integer(a, RoundingMode::Ceiling)
     }),
     function("Copysign", &[NUMBER, NUMBER], N, |a, _| {
-        let (x, y) = (args::decimal(a, 0)?, args::decimal(a, 1)?);
+        let x = args::decimal(a, 0)?;
+        let y = args::decimal(a, 1)?;
         from_decimal(if x.is_negative() == y.is_negative() {
             x
         } else {
@@ -153,7 +154,8 @@ const FUNCTIONS: &[Function] = &[
     real!("Y0", |x: f64| if x < 0.0 { f64::NAN } else { libm::y0(x) }),
     real!("Y1", |x: f64| if x < 0.0 { f64::NAN } else { libm::y1(x) }),
     function("Yn", &[INT, NUMBER], N, |a, _| {
-        let (order, x) = (order(a)?, args::float(a, 1)?);
+        let order = order(a)?;
+        let x = args::float(a, 1)?;
         from_float(if x < 0.0 {
             f64::NAN
         } else {
@@ -308,7 +310,8 @@ fn cube_root(x: &BigDecimal) -> Result {
 }
 
 fn multiple_of(a: &[Value], _: &mut dyn Host) -> Result {
-    let (x, y) = (args::decimal(a, 0)?, args::decimal(a, 1)?);
+    let x = args::decimal(a, 0)?;
+    let y = args::decimal(a, 1)?;
     if y.is_zero() {
         return Err(Failure::eval("division by zero"));
     }

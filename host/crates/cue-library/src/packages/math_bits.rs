@@ -46,7 +46,8 @@ pub(super) static BITS: Package = Package {
 };
 
 fn shift_left(a: &[Value], _: &mut dyn Host) -> Result {
-    let (number, by) = (args::big(a, 0)?, args::unsigned(a, 1)?);
+    let number = args::big(a, 0)?;
+    let by = args::unsigned(a, 1)?;
     if number == BigInt::from(0) {
         return int(0);
     }
@@ -55,11 +56,9 @@ fn shift_left(a: &[Value], _: &mut dyn Host) -> Result {
 }
 
 fn set(a: &[Value], _: &mut dyn Host) -> Result {
-    let (mut number, at, bit) = (
-        args::big(a, 0)?,
-        args::integer(a, 1)?,
-        args::unsigned(a, 2)?,
-    );
+    let mut number = args::big(a, 0)?;
+    let at = args::integer(a, 1)?;
+    let bit = args::unsigned(a, 2)?;
     let at = u64::try_from(at).map_err(|_| Failure::eval("negative bit index"))?;
     if bit > 1 {
         return Err(Failure::eval("a bit must be 0 or 1"));
@@ -71,7 +70,8 @@ fn set(a: &[Value], _: &mut dyn Host) -> Result {
 
 /// The Jacobi symbol of x and an odd y.
 pub(super) fn jacobi(a: &[Value], _: &mut dyn Host) -> Result {
-    let (x, y) = (args::big(a, 0)?, args::big(a, 1)?);
+    let x = args::big(a, 0)?;
+    let y = args::big(a, 1)?;
     let one = BigInt::from(1);
     if !y.bit(0) {
         return Err(Failure::eval(format!(

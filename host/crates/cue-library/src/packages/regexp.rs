@@ -140,15 +140,15 @@ impl Pattern {
     #[doc(hidden)]
     pub fn expand(&self, found: &regex::Captures<'_>, mut template: &str, out: &mut String) {
         while let Some((before, after)) = template.split_once('$') {
-            let text;
-            (text, template) = match reference(after) {
-                Some((name, rest)) => (
-                    self.group(found, name).map_or("", |group| group.as_str()),
-                    rest,
-                ),
-                None => ("$", after.strip_prefix('$').unwrap_or(after)),
-            };
-            out.extend([before, text]);
+            out.push_str(before);
+            if let Some((name, rest)) = reference(after) {
+                out.push_str(self.group(found, name).map_or("", |group| group.as_str()));
+                template = rest;
+            } else {
+                // Both `$$` and a `$` that starts no reference stand for a dollar sign.
+                out.push('$');
+                template = after.strip_prefix('$').unwrap_or(after);
+            }
         }
         out.push_str(template);
     }
@@ -173,7 +173,10 @@ fn reference(text: &str) -> Option<(&str, &str)> {
         text.find(|c: char| !c.is_alphanumeric() && c != '_')
             .unwrap_or(text.len()),
     );
-    Some((name, rest.strip_prefix(end)?)).filter(|_| !name.is_empty())
+    if name.is_empty() {
+        return None;
+    }
+    Some((name, rest.strip_prefix(end)?))
 }
 
 /// Counts a pattern's characters and class ranges, with counted repetitions expanded.
@@ -223,7 +226,7 @@ fn translate(pattern: &str) -> Result<syntax::Translation> {
 /// Compiles an RE2 pattern. A valid one that is too large or too deep is a [`Failure::Limit`].
 pub fn compile(pattern: &str) -> Result<Pattern> {
     let syntax::Translation { pattern, names } = translate(pattern)?;
-    let limit = || {
+    let too_large = || {
         Failure::Limit(
             "a pattern is too large or too deeply nested; use lower repeat counts".into(),
         )
@@ -232,12 +235,12 @@ pub fn compile(pattern: &str) -> Result<Pattern> {
         .ok()
         .map(|parsed| expanded_size(&parsed))
         .filter(|(_, ranges)| *ranges <= MAXIMUM_RANGES)
-        .ok_or_else(limit)?;
+        .ok_or_else(too_large)?;
     let regex = regex::RegexBuilder::new(&pattern)
         .size_limit(MAXIMUM_BYTES)
         .nest_limit(MAXIMUM_DEPTH)
         .build()
-        .map_err(|_| limit())?;
+        .map_err(|_| too_large())?;
     Ok(Pattern {
         regex,
         characters,
@@ -309,7 +312,8 @@ fn quote(text: &str) -> String {
 
 fn replace(a: &[Value], host: &mut dyn Host, expand: bool) -> Result {
     let pattern = compile_and_charge(a, host)?;
-    let (text, by) = (args::text(a, 1)?, args::text(a, 2)?);
+    let text = args::text(a, 1)?;
+    let by = args::text(a, 2)?;
     args::check_size(
         host,
         text.len()

@@ -261,7 +261,8 @@ fn parse_float(a: &[Value], _: &mut dyn Host) -> Result {
 }
 
 fn format_integer(a: &[Value], _: &mut dyn Host) -> Result {
-    let (value, base) = (args::big(a, 0)?, args::integer(a, 1)?);
+    let value = args::big(a, 0)?;
+    let base = args::integer(a, 1)?;
     let digits = b"0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     match base {
         2..=36 => string(value.to_str_radix(base as u32)),
@@ -393,7 +394,8 @@ fn hexadecimal(value: f64, precision: Option<usize>, form: char) -> String {
     }
     if let Some(precision) = precision.filter(|precision| *precision < 13) {
         let dropped = 52 - precision * 4;
-        let (rest, half) = (mantissa & ((1 << dropped) - 1), 1_u64 << (dropped - 1));
+        let rest = mantissa & ((1 << dropped) - 1);
+        let half = 1_u64 << (dropped - 1);
         mantissa >>= dropped;
         if rest > half || rest == half && mantissa & 1 == 1 {
             mantissa += 1;

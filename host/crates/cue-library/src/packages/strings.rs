@@ -248,7 +248,8 @@ fn slice_runes(a: &[Value], _: &mut dyn Host) -> Result {
 }
 
 fn count(a: &[Value], _: &mut dyn Host) -> Result {
-    let (text, part) = (args::text(a, 0)?, args::text(a, 1)?);
+    let text = args::text(a, 0)?;
+    let part = args::text(a, 1)?;
     if part.is_empty() {
         return int(text.chars().count() as i64 + 1);
     }
@@ -272,7 +273,9 @@ fn repeat(a: &[Value], host: &mut dyn Host) -> Result {
 }
 
 fn replace(a: &[Value], host: &mut dyn Host) -> Result {
-    let (text, old, new) = (args::text(a, 0)?, args::text(a, 1)?, args::text(a, 2)?);
+    let text = args::text(a, 0)?;
+    let old = args::text(a, 1)?;
+    let new = args::text(a, 2)?;
     let limit = usize::try_from(args::integer(a, 3)?).unwrap_or(usize::MAX);
     args::check_size(
         host,

@@ -23,7 +23,8 @@ fn count(a: &[Value]) -> Result<i64> {
 }
 
 fn minimum(a: &[Value], host: &mut dyn Host) -> Result {
-    let (count, wanted) = (count(a)?, args::integer(a, 1)?);
+    let count = count(a)?;
+    let wanted = args::integer(a, 1)?;
     if count >= wanted {
         return boolean(true);
     }
@@ -42,7 +43,8 @@ fn minimum(a: &[Value], host: &mut dyn Host) -> Result {
 }
 
 fn maximum(a: &[Value], host: &mut dyn Host) -> Result {
-    let (count, wanted) = (count(a)?, args::integer(a, 1)?);
+    let count = count(a)?;
+    let wanted = args::integer(a, 1)?;
     args::validator_result(host, count <= wanted, || {
         format!("len(fields) > MaxFields({wanted}) ({count} > {wanted})")
     })

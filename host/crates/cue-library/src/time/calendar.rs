@@ -27,10 +27,8 @@ impl DateTime {
     pub(crate) fn from_unix(seconds: i64, nanoseconds: i64) -> Self {
         let seconds = seconds.wrapping_add(nanoseconds.div_euclid(1_000_000_000));
         let wrapped = (i128::from(seconds) + BEFORE_1970).rem_euclid(1 << 64) - BEFORE_1970;
-        let (days, rest) = (
-            wrapped.div_euclid(i128::from(SECONDS_OF_DAY)),
-            wrapped.rem_euclid(i128::from(SECONDS_OF_DAY)),
-        );
+        let days = wrapped.div_euclid(i128::from(SECONDS_OF_DAY));
+        let rest = wrapped.rem_euclid(i128::from(SECONDS_OF_DAY));
         let (year, month, day) = civil(days);
         let rest = rest as i64;
         Self {
@@ -105,7 +103,8 @@ pub(crate) fn is_leap(year: i64) -> bool {
 /// How many days a month has; the month is from 1 to 12.
 pub(crate) fn days_in(month: i64, year: i64) -> i64 {
     match month {
-        2 => 28 + i64::from(is_leap(year)),
+        2 if is_leap(year) => 29,
+        2 => 28,
         4 | 6 | 9 | 11 => 30,
         _ => 31,
     }

@@ -101,7 +101,8 @@ fn offset(out: &mut String, seconds: i64, form: Offset) {
     // The sign comes from the offset truncated to whole minutes.
     let minutes = seconds / 60;
     out.push(if minutes < 0 { '-' } else { '+' });
-    let (minutes, seconds) = (minutes.abs(), if minutes < 0 { -seconds } else { seconds });
+    let seconds = if minutes < 0 { -seconds } else { seconds };
+    let minutes = minutes.abs();
     for (part, value) in [(1, minutes / 60), (2, minutes % 60), (3, seconds % 60)] {
         if part > form.parts {
             break;

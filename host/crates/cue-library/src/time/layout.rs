@@ -98,15 +98,9 @@ pub(super) fn next(layout: &[u8]) -> (&[u8], Option<Element>, &[u8]) {
         let rest = layout.get(at..).unwrap_or(&[]);
         // `_2006` is a literal underscore and a year, not the padded day `_2`.
         let before_year = rest.starts_with(b"_2006");
-        if let Some((element, length)) = if before_year {
-            None
-        } else {
-            leading_element(rest)
-        } {
-            let (before, after) = (
-                layout.get(..at).unwrap_or(&[]),
-                rest.get(length..).unwrap_or(&[]),
-            );
+        if !before_year && let Some((element, length)) = leading_element(rest) {
+            let before = layout.get(..at).unwrap_or(&[]);
+            let after = rest.get(length..).unwrap_or(&[]);
             return (before, Some(element), after);
         }
     }

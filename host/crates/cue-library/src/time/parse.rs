@@ -86,9 +86,11 @@ impl TimeFields {
             {
                 return Err("day-of-year does not match the month or day".to_owned());
             }
-            (self.month, self.day) = (Some(month), Some(day));
+            self.month = Some(month);
+            self.day = Some(day);
         }
-        let (month, day) = (self.month.unwrap_or(1), self.day.unwrap_or(1));
+        let month = self.month.unwrap_or(1);
+        let day = self.day.unwrap_or(1);
         if day < 1 || day > days_in(month, self.year) {
             return Err("day out of range".to_owned());
         }

@@ -129,10 +129,10 @@ impl Address {
         }
         let mut bytes = vec![0; size.saturating_sub(sum.len())];
         bytes.extend(sum);
-        Some(bytes)
-            .filter(|bytes| bytes.len() == size)
-            .and_then(|bytes| Self::from_bytes(&bytes))
-            .ok_or_else(out_of_range)
+        if bytes.len() != size {
+            return Err(out_of_range());
+        }
+        Self::from_bytes(&bytes).ok_or_else(out_of_range)
     }
 
     /// Converts an IPv4-mapped IPv6 address to IPv4.
@@ -218,12 +218,13 @@ impl Cidr {
         let address = Address::parse(address).map_err(|_| invalid())?;
         let plain = bits.bytes().all(|byte| byte.is_ascii_digit())
             && (bits.len() == 1 || !bits.starts_with('0'));
-        let bits = Some(bits)
-            .filter(|_| plain && address.zone.is_empty())
-            .and_then(|bits| bits.parse().ok());
-        let bits = bits
-            .filter(|bits| usize::from(*bits) <= address.bytes().len() * 8)
-            .ok_or_else(invalid)?;
+        if !plain || !address.zone.is_empty() {
+            return Err(invalid());
+        }
+        let bits: u8 = bits.parse().map_err(|_| invalid())?;
+        if usize::from(bits) > address.bytes().len() * 8 {
+            return Err(invalid());
+        }
         Ok(Self { address, bits })
     }
 

@@ -53,7 +53,8 @@ pub(super) fn unescape(text: &str, part: UrlComponent) -> Result<String> {
     while let Some(byte) = bytes.get(at) {
         match byte {
             b'%' => {
-                let (high, low) = (digit(bytes.get(at + 1)), digit(bytes.get(at + 2)));
+                let high = digit(bytes.get(at + 1));
+                let low = digit(bytes.get(at + 2));
                 let value = high.zip(low).map(|(high, low)| high << 4 | low);
                 let allowed = |value: &u8| match part {
                     UrlComponent::Host => *value >= 0x80 || *value == b'%',
@@ -162,7 +163,7 @@ fn check_authority(authority: &str) -> Result<()> {
 }
 
 fn check_host(host: &str) -> Result<()> {
-    let port = |text: &str| {
+    let check_port = |text: &str| {
         let digits = text
             .strip_prefix(':')
             .filter(|digits| digits.bytes().all(|byte| byte.is_ascii_digit()));

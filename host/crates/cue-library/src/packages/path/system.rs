@@ -295,11 +295,13 @@ impl Paths {
     /// The path of `to` relative to `from`.
     pub(super) fn relative(self, from: &str, to: &str) -> Result<String> {
         let impossible = || Failure::eval(format!("Rel: can't make {to} relative to {from}"));
-        let (base, target) = (self.clean(from), self.clean(to));
+        let base = self.clean(from);
+        let target = self.clean(to);
         if self.same(&base, &target) {
             return Ok(".".to_owned());
         }
-        let (base_volume, target_volume) = (self.volume(from), self.volume(to));
+        let base_volume = self.volume(from);
+        let target_volume = self.volume(to);
         let base = base.get(base_volume.len()..).unwrap_or("");
         let target = target.get(target_volume.len()..).unwrap_or("");
         let base = if base == "." { "" } else { base };
@@ -316,7 +318,8 @@ impl Paths {
                 path.split(separator).map(str::to_owned).collect()
             }
         };
-        let (base, target) = (parts(base), parts(target));
+        let base = parts(base);
+        let target = parts(target);
         let common = base
             .iter()
             .zip(&target)

@@ -76,22 +76,23 @@ fn count(text: &str) -> Option<(u32, &str)> {
 
 impl<'p> Translator<'p> {
     fn eat(&mut self, prefix: &str) -> bool {
-        self.rest
-            .strip_prefix(prefix)
-            .inspect(|rest| self.rest = rest)
-            .is_some()
+        let Some(rest) = self.rest.strip_prefix(prefix) else {
+            return false;
+        };
+        self.rest = rest;
+        true
     }
 
     fn take(&mut self) -> Option<char> {
         let mut characters = self.rest.chars();
-        characters
-            .next()
-            .inspect(|_| self.rest = characters.as_str())
+        let next = characters.next()?;
+        self.rest = characters.as_str();
+        Some(next)
     }
 
     fn until(&mut self, end: &str) -> Option<&'p str> {
-        let before;
-        (before, self.rest) = self.rest.split_once(end)?;
+        let (before, rest) = self.rest.split_once(end)?;
+        self.rest = rest;
         Some(before)
     }
 
@@ -211,23 +212,23 @@ impl<'p> Translator<'p> {
         } else {
             self.set_flags(true);
             let is_complete = !self.eat("-") || self.set_flags(false);
-            match self.take().filter(|_| is_complete) {
-                Some(')') => return Ok(()),
-                Some(':') => self.out.pattern += "(?:",
+            match self.take() {
+                Some(')') if is_complete => return Ok(()),
+                Some(':') if is_complete => self.out.pattern += "(?:",
                 _ => return Err("unknown flag or kind of group"),
             }
         }
         self.outer.push(around);
-        (self.level.repetitions, self.operand) = (1, None);
+        self.level.repetitions = 1;
+        self.operand = None;
         Ok(())
     }
 
     /// Returns whether there were any.
     fn set_flags(&mut self, value: bool) -> bool {
-        let letters;
-        (letters, self.rest) = self
-            .rest
-            .split_at(self.rest.len() - self.rest.trim_start_matches(FLAGS).len());
+        let length = self.rest.len() - self.rest.trim_start_matches(FLAGS).len();
+        let (letters, rest) = self.rest.split_at(length);
+        self.rest = rest;
         for (flag, letter) in self.level.flags.iter_mut().zip(FLAGS) {
             if letters.contains(letter) {
                 *flag = value;

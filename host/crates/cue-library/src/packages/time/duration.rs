@@ -32,13 +32,10 @@ pub fn parse(text: &str) -> Result<i64> {
     while !rest.is_empty() {
         let (whole, after) = digits(rest);
         let (fraction, after) = after.strip_prefix('.').map_or(("", after), digits);
-        let unit = after
-            .get(
-                ..after
-                    .find(|c: char| c == '.' || c.is_ascii_digit())
-                    .unwrap_or(after.len()),
-            )
-            .unwrap_or("");
+        let unit_end = after
+            .find(|c: char| c == '.' || c.is_ascii_digit())
+            .unwrap_or(after.len());
+        let unit = after.get(..unit_end).unwrap_or("");
         if whole.is_empty() && fraction.is_empty() {
             return Err(invalid());
         }
@@ -86,7 +83,8 @@ fn digits(text: &str) -> (&str, &str) {
 
 /// Converts fraction digits of `unit` to whole nanoseconds. Uses `f64` to match Go's rounding.
 fn fraction_nanoseconds(fraction: &str, unit: u64) -> u64 {
-    let (mut value, mut scale) = (0_u64, 1.0_f64);
+    let mut value = 0_u64;
+    let mut scale = 1.0_f64;
     for byte in fraction.bytes() {
         let next = value
             .checked_mul(10)

@@ -141,10 +141,12 @@ impl<'d> State<'d> {
     ) -> Result<Flow> {
         let outer = self.variables.len();
         let value = self.pipeline(pipeline, dot)?;
-        let flow = match is_true(&value) {
-            true if with => self.nodes(body, &value)?,
-            true => self.nodes(body, dot)?,
-            false => self.nodes(otherwise, dot)?,
+        let flow = if !is_true(&value) {
+            self.nodes(otherwise, dot)?
+        } else if with {
+            self.nodes(body, &value)?
+        } else {
+            self.nodes(body, dot)?
         };
         self.variables.truncate(outer);
         Ok(flow)
@@ -216,9 +218,10 @@ impl<'d> State<'d> {
         }
         let value = value.flatten();
         for name in &pipeline.variables {
-            match pipeline.assigns {
-                true => self.bind(name, value.clone(), true, 0)?,
-                false => self.variables.push((name, value.clone())),
+            if pipeline.assigns {
+                self.bind(name, value.clone(), true, 0)?;
+            } else {
+                self.variables.push((name, value.clone()));
             }
         }
         Ok(value)

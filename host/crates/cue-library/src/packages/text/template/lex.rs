@@ -41,10 +41,8 @@ pub(super) fn lex(text: &str) -> Result<Vec<Token<'_>>> {
     let mut tokens = Vec::new();
     let mut rest = text;
     while let Some(at) = rest.find("{{") {
-        let (before, after) = (
-            rest.get(..at).unwrap_or(""),
-            rest.get(at + 2..).unwrap_or(""),
-        );
+        let before = rest.get(..at).unwrap_or("");
+        let after = rest.get(at + 2..).unwrap_or("");
         let trim = after
             .strip_prefix('-')
             .filter(|after| after.starts_with(SPACE));

@@ -64,7 +64,9 @@ impl<'t> Parser<'t> {
 
     fn take(&mut self, token: &Token<'_>) -> bool {
         let found = self.peek() == Some(token);
-        self.at += usize::from(found);
+        if found {
+            self.at += 1;
+        }
         found
     }
 
@@ -159,9 +161,14 @@ impl<'t> Parser<'t> {
     fn control(&mut self, word: &str) -> Result<Node> {
         let outer = self.variables.len();
         let pipeline = self.pipeline(word, &Token::Close)?;
-        self.ranges += usize::from(word == "range");
+        let is_range = word == "range";
+        if is_range {
+            self.ranges += 1;
+        }
         let (body, end) = self.nodes(false)?;
-        self.ranges -= usize::from(word == "range");
+        if is_range {
+            self.ranges -= 1;
+        }
         let otherwise = match end {
             End::Else => match self.nodes(false)? {
                 (nodes, End::Keyword) => nodes,
@@ -209,7 +216,8 @@ impl<'t> Parser<'t> {
         if end != End::Keyword {
             return Err(error("unexpected else in a definition"));
         }
-        (self.variables, self.ranges) = (variables, ranges);
+        self.variables = variables;
+        self.ranges = ranges;
         // A definition that is empty does not replace one that is not.
         let is_blank = |node: &Node| matches!(node, Node::Text(text) if text.trim().is_empty());
         if !nodes.iter().all(is_blank) || !self.templates.contains_key(&name) {
