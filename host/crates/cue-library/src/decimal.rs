@@ -113,6 +113,8 @@ pub(super) fn multiply_decimals(a: BigDecimal, b: BigDecimal) -> BigDecimal {
     BigDecimal::new(a_digits * b_digits, a_scale + b_scale)
 }
 
+/// Divides `a` by a non-zero `b`, rounded to [`PRECISION`] digits. Returns `None` if the exponent
+/// overflows.
 pub(super) fn divide_decimals(a: &BigDecimal, b: &BigDecimal) -> Option<BigDecimal> {
     if a.is_zero() {
         let scale = a
@@ -121,6 +123,8 @@ pub(super) fn divide_decimals(a: &BigDecimal, b: &BigDecimal) -> Option<BigDecim
             .saturating_sub(b.as_bigint_and_exponent().1);
         return Some(BigDecimal::new(BigInt::zero(), i64::from(scale > 0)));
     }
+
+    // Scale the dividend so that integer division gives two more digits than the precision.
     let (ia, sa) = a.as_bigint_and_exponent();
     let (ib, sb) = b.as_bigint_and_exponent();
     let want = i64::try_from(PRECISION).ok()? + 2;
@@ -130,6 +134,7 @@ pub(super) fn divide_decimals(a: &BigDecimal, b: &BigDecimal) -> Option<BigDecim
     let quotient = &scaled / &ib;
     let exact = (&quotient * &ib) == scaled;
     let scale = sa.checked_sub(sb)?.checked_add(shift)?;
+
     // Append a sticky digit to an inexact quotient so that it rounds correctly.
     let result = if exact {
         BigDecimal::new(quotient, scale)

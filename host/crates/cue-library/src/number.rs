@@ -160,6 +160,8 @@ impl Number {
         }
     }
 
+    /// Applies a binary operation in the cheapest representation that holds the result: `small` on
+    /// `i64`s, `big` on other integers, or else `decimal`, rounded. A non-finite operand gives NaN.
     fn combine(
         &self,
         other: &Self,

@@ -44,6 +44,7 @@ impl<'t> CsvReader<'t> {
         self.text.get(self.at..).unwrap_or("")
     }
 
+    /// Consumes `c` if it is the next character, and returns whether it was.
     fn take(&mut self, c: char) -> bool {
         let found = self.rest().starts_with(c);
         if found {
@@ -52,6 +53,7 @@ impl<'t> CsvReader<'t> {
         found
     }
 
+    /// Reads the fields of one row, and the line break after them.
     fn row(&mut self) -> Result<Vec<Value>, DecodeError> {
         let mut row = Vec::new();
         loop {
@@ -67,6 +69,7 @@ impl<'t> CsvReader<'t> {
         }
     }
 
+    /// Reads an unquoted field, up to the next comma or line break.
     fn bare(&mut self) -> Result<Value, DecodeError> {
         let rest = self.rest();
         let field = rest
@@ -83,6 +86,7 @@ impl<'t> CsvReader<'t> {
         Ok(Value::string(field))
     }
 
+    /// Reads a quoted field whose opening quotation mark has already been consumed.
     fn quoted(&mut self) -> Result<Value, DecodeError> {
         let mut out = String::new();
         loop {
@@ -111,6 +115,7 @@ impl<'t> CsvReader<'t> {
     }
 }
 
+/// Writes rows as CSV, and quotes only the fields that need it.
 pub(crate) fn encode<'t>(rows: impl IntoIterator<Item = &'t [String]>) -> String {
     let mut out = String::new();
     for row in rows {

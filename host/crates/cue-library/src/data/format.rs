@@ -84,6 +84,8 @@ pub(super) fn decode_located(
         Format::Csv => return Ok(vec![nowhere(csv::decode(&String::from_utf8_lossy(bytes))?)]),
         _ => {}
     }
+
+    // The remaining formats require valid UTF-8, and may start with a byte order mark.
     let text = std::str::from_utf8(bytes).map_err(|error| {
         let before =
             String::from_utf8_lossy(bytes.get(..error.valid_up_to()).unwrap_or(&[])).into_owned();

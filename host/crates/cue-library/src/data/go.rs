@@ -27,8 +27,8 @@ enum Resolved {
     String,
 }
 
-/// Reads a scalar; `tag` is its full tag, if it has one. Errors do not quote either, because they
-/// may be a password.
+/// Reads a scalar by go-yaml's rules. `tag` is the scalar's full tag, if it has one. Errors quote
+/// neither the text nor the tag, because either may be a password.
 pub(super) fn scalar(text: &str, style: ScalarStyle, tag: Option<&str>) -> Result<Scalar, String> {
     let kind = tag.map(|tag| tag.strip_prefix(NAMESPACE).unwrap_or(""));
     let is_implicit = kind.is_none() && matches!(style, ScalarStyle::Plain { .. });
@@ -39,6 +39,7 @@ pub(super) fn scalar(text: &str, style: ScalarStyle, tag: Option<&str>) -> Resul
         _ if is_implicit => resolve(text),
         _ => Resolved::String,
     };
+
     let (value, label) = match resolved {
         Resolved::Null => (Some(Value::Null), None),
         Resolved::Bool(truth) => (Some(Value::Bool(truth)), Some(truth.to_string())),
@@ -71,7 +72,8 @@ fn string(text: &str) -> Scalar {
     }
 }
 
-/// Go would replace bytes that are not UTF-8, and so corrupt the value.
+/// Decodes a `!!binary` scalar to a string. Bytes that are not UTF-8 are an error, because Go would
+/// replace them and so corrupt the value.
 fn binary(text: &str) -> Result<Scalar, String> {
     let bytes = STANDARD
         .decode(text.replace(['\n', '\r'], ""))
@@ -81,6 +83,7 @@ fn binary(text: &str) -> Result<Scalar, String> {
     Ok(string(&decoded))
 }
 
+/// Infers the type and value of an unquoted scalar from its text.
 fn resolve(text: &str) -> Resolved {
     match text {
         "" | "~" | "null" | "Null" | "NULL" => Resolved::Null,
@@ -109,6 +112,7 @@ fn separates_digits(text: &str) -> bool {
         .all(|(before, after)| before.ends_with(is_digit) && after.starts_with(is_digit))
 }
 
+/// Reads text without underscores as an integer, or else as a float. Other text is a string.
 fn number(plain: &str) -> Resolved {
     if let Some(whole) = integer(plain) {
         return Resolved::Integer(whole);
@@ -119,6 +123,7 @@ fn number(plain: &str) -> Resolved {
     }
 }
 
+/// Applies an explicit tag such as `!!float`. Returns `None` if the value is not of that kind.
 fn as_kind(resolved: Resolved, kind: &str) -> Option<Resolved> {
     match (resolved, kind) {
         (Resolved::Integer(whole), "float") => Some(Resolved::Float(whole as f64)),
@@ -158,8 +163,8 @@ fn float_key(number: f32) -> String {
     }
 }
 
-/// Gives decoded JSON the same floats and keys. Recursion is bounded by the decoder's bound on
-/// depth.
+/// Makes decoded JSON match what Go reads: numbers outside `i64` are rounded to 64-bit floats, and
+/// the last of several equal keys wins. The decoder's depth limit bounds the recursion.
 pub(super) fn normalise_json(value: &mut Value, locations: &mut Locations) {
     match value {
         Value::Number(number) if number.to_i64().is_none() => {

@@ -102,6 +102,7 @@ impl<'t> JsonReader<'t> {
         Ok(value)
     }
 
+    /// Reads one value, and fails if anything but whitespace follows.
     fn document(mut self) -> Result<Value, DecodeError> {
         let value = self.value(0)?;
         self.skip_whitespace();
@@ -139,6 +140,7 @@ impl<'t> JsonReader<'t> {
         found
     }
 
+    /// Reads any JSON value. `depth` is the number of arrays and objects around the value.
     fn value(&mut self, depth: usize) -> Result<Value, DecodeError> {
         self.skip_whitespace();
         match self.peek() {
@@ -166,6 +168,7 @@ impl<'t> JsonReader<'t> {
         }
     }
 
+    /// Reads an object, starting at its opening brace. Duplicate keys are kept.
     fn object(&mut self, depth: usize) -> Result<Value, DecodeError> {
         self.at += 1;
         let mut fields = Vec::new();
@@ -196,6 +199,7 @@ impl<'t> JsonReader<'t> {
         }
     }
 
+    /// Reads an array, starting at its opening bracket.
     fn array(&mut self, depth: usize) -> Result<Value, DecodeError> {
         self.at += 1;
         let mut elements = Vec::new();
@@ -215,6 +219,7 @@ impl<'t> JsonReader<'t> {
         }
     }
 
+    /// Skips a run of digits, and returns whether there was at least one.
     fn digits(&mut self) -> bool {
         let start = self.at;
         while matches!(self.peek(), Some(b'0'..=b'9')) {
@@ -247,6 +252,8 @@ impl<'t> JsonReader<'t> {
         ))
     }
 
+    /// Reads and decodes a string, starting at its opening quotation mark. An unpaired surrogate is
+    /// reported only at the end of the string, so that syntax errors take precedence.
     fn string(&mut self) -> Result<String, DecodeError> {
         self.at += 1;
         let mut out = String::new();
@@ -279,7 +286,8 @@ impl<'t> JsonReader<'t> {
         }
     }
 
-    /// An escape; `None` for half of a surrogate pair.
+    /// Reads an escape sequence, starting at its backslash. Returns `None` for an unpaired
+    /// surrogate.
     fn escape(&mut self) -> Result<Option<char>, DecodeError> {
         let code = self.text.as_bytes().get(self.at + 1).copied();
         let plain = match code {
@@ -311,7 +319,7 @@ impl<'t> JsonReader<'t> {
         Ok(Some(plain))
     }
 
-    /// `\uXXXX`
+    /// Reads a `\uXXXX` escape, and returns its UTF-16 code unit.
     fn code_unit(&mut self) -> Result<u32, DecodeError> {
         let digits = self
             .text

@@ -9,6 +9,7 @@ use granit_parser::ScalarStyle;
 use crate::{Number, Value};
 use pravo_cue_syntax::literal;
 
+/// A YAML scalar, read both as a value and as a key, since the caller may need either.
 pub(super) struct Scalar {
     /// `None` for a YAML float with integer syntax, which is valid only as a key.
     pub(super) value: Option<Value>,
@@ -20,8 +21,8 @@ pub(super) struct Scalar {
 
 pub(super) const NAMESPACE: &str = "tag:yaml.org,2002:";
 
-/// Reads a scalar; `tag` is its full tag, if it has one. Errors do not quote either, because they
-/// may be a password.
+/// Reads a scalar by CUE's rules. `tag` is the scalar's full tag, if it has one. Errors quote
+/// neither the text nor the tag, because either may be a password.
 pub(super) fn read(text: &str, style: ScalarStyle, tag: Option<&str>) -> Result<Scalar, String> {
     let explicit = tag
         .filter(|tag| !matches!(*tag, "" | "!"))
@@ -36,6 +37,7 @@ pub(super) fn read(text: &str, style: ScalarStyle, tag: Option<&str>) -> Result<
             kind => kind,
         },
     };
+
     let scalar = |value, label: &str| Scalar {
         value: Some(value),
         label: Some(label.into()),
@@ -64,6 +66,7 @@ pub(super) fn read(text: &str, style: ScalarStyle, tag: Option<&str>) -> Result<
     })
 }
 
+/// Reads a scalar whose `kind` is `int` or `float` as a CUE number. A leading zero means octal.
 fn number(text: &str, kind: &str) -> Result<Scalar, String> {
     let bytes = text.as_bytes();
     let octal = matches!(bytes, [b'0', b'0'..=b'9', ..]);
@@ -72,6 +75,7 @@ fn number(text: &str, kind: &str) -> Result<Scalar, String> {
     } else {
         text.to_owned()
     };
+
     let number =
         literal::number(&spelled).map_err(|_| format!("cannot read the value as !!{kind}"))?;
     let (value, integer) = match number {
@@ -81,6 +85,7 @@ fn number(text: &str, kind: &str) -> Result<Scalar, String> {
     if kind == "int" && !integer {
         return Err("cannot read the value as !!int: it is not an integer".to_owned());
     }
+
     let whole = kind == "float" && !spelled.contains(['.', 'e', 'E', 'i', 'I', 'n', 'N']);
     let label = if whole {
         format!("number & {spelled}")
@@ -133,6 +138,7 @@ pub(super) fn integer(plain: &str) -> Option<i128> {
     if !digits.starts_with(|c: char| c.is_ascii_hexdigit()) {
         return None;
     }
+
     let limit = if negative { 1_u64 << 63 } else { u64::MAX };
     let signed = plain.starts_with('+');
     let value = u64::from_str_radix(digits, radix)
@@ -165,6 +171,7 @@ pub(super) fn is_float(plain: &str) -> bool {
         && plain.parse::<f64>().is_ok_and(f64::is_finite)
 }
 
+/// Whether `text` looks like a YAML 1.1 octal number, even if it has the digits 8 or 9.
 fn is_any_octal(text: &str) -> bool {
     let digits = text.strip_prefix(['+', '-']).unwrap_or(text);
     digits.len() > 1

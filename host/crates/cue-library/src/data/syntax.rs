@@ -61,6 +61,7 @@ impl SyntaxBuilder {
         Span::new(self.file, offset(at.start), offset(at.end))
     }
 
+    /// Converts a value to an expression. Entries without a location get the span of their parent.
     fn expression(&self, value: &Value, locations: &Locations) -> Expression {
         let span = self.span(&locations.at);
         let open = Place::default();
@@ -71,6 +72,7 @@ impl SyntaxBuilder {
                 (self.span(&part.label), &part.locations)
             })
         };
+
         match value {
             Value::List(elements) => {
                 let elements = elements
@@ -104,6 +106,8 @@ impl SyntaxBuilder {
         }
     }
 
+    /// Builds the field `name: value`, whose label has the span `at` and is quoted only if
+    /// necessary.
     fn field(&self, name: &str, at: Span, value: &Value, locations: &Locations) -> Field {
         let space = Space::Unset;
         let comments = Comments::default();
@@ -139,6 +143,7 @@ impl SyntaxBuilder {
         }
     }
 
+    /// Builds the literal for a scalar. A negative number becomes a unary minus, as in parsed CUE.
     fn scalar(&self, value: &Value, span: Span) -> Expression {
         let text = match value {
             Value::String(text) if self.has_lines => Form::STRING.with_indent(1).quote(text),
@@ -153,6 +158,7 @@ impl SyntaxBuilder {
             Value::Number(_) => LiteralKind::Float,
             _ => LiteralKind::String,
         };
+
         let written = |text: &str| {
             let text = text.to_owned();
             let space = Space::Unset;
@@ -165,6 +171,7 @@ impl SyntaxBuilder {
                 comments,
             }))
         };
+
         match text.strip_prefix('-') {
             Some(positive) if matches!(value, Value::Number(_)) => {
                 let place = Place::default();

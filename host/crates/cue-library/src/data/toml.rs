@@ -74,6 +74,7 @@ impl TomlReader<'_> {
         ))
     }
 
+    /// Converts a parsed TOML value. Dates and times become strings with their source text.
     fn value(&self, value: &Spanned<DeValue<'_>>) -> Result<Value, DecodeError> {
         let span = value.span();
         Ok(match value.get_ref() {

@@ -44,6 +44,7 @@ pub(super) fn decode(text: &str, dialect: Dialect) -> Result<Vec<(Value, Locatio
     } else {
         text
     };
+
     // The builder has its own limit on nesting, with a clearer message.
     let options = granit_parser::options! {
         emit_comments: false,
@@ -63,7 +64,7 @@ pub(super) fn decode(text: &str, dialect: Dialect) -> Result<Vec<(Value, Locatio
     Ok(builder.documents)
 }
 
-/// A parser that reads from a string knows every byte offset.
+/// The byte offset of a marker, which is always known because the parser reads from a string.
 fn offset(marker: &Marker) -> usize {
     marker.byte_offset().unwrap_or_default()
 }
@@ -109,6 +110,7 @@ enum Key {
     Merge,
 }
 
+/// Assembles documents from the parser's events.
 #[derive(Default)]
 struct Builder {
     dialect: Dialect,
@@ -120,6 +122,8 @@ struct Builder {
 }
 
 impl Builder {
+    /// Handles one parser event: opens or closes a collection, or adds a scalar or an alias's
+    /// value.
     fn event(&mut self, event: Event<'_>, span: Span) -> Result<(), DecodeError> {
         let at = span.start;
         match event {
@@ -179,6 +183,7 @@ impl Builder {
                 };
                 let scalar = read(&text, style, tag.as_deref())
                     .map_err(|message| error_at(message, &span.tag_start().unwrap_or(at)))?;
+
                 let value = match scalar.value {
                     Some(value) => value,
                     None if self.expects_key() => Value::Null,
@@ -189,6 +194,7 @@ impl Builder {
                         ));
                     }
                 };
+
                 let locations = Locations {
                     at: offset(&at)..offset(&span.end),
                     parts: Vec::new(),
@@ -217,6 +223,7 @@ impl Builder {
                         format!("aliases expand to more than {MAXIMUM_ALIAS_NODES} nodes");
                     return Err(error_at(message, &at));
                 }
+
                 let built = built.clone();
                 self.complete(0, built, &at)
             }
@@ -224,6 +231,7 @@ impl Builder {
         }
     }
 
+    /// Whether the next node is the key of a mapping's entry.
     fn expects_key(&self) -> bool {
         matches!(
             self.stack.last(),
@@ -234,6 +242,7 @@ impl Builder {
         )
     }
 
+    /// Starts a sequence or mapping. Fails if it would be a key, or is nested too deeply.
     fn open(&mut self, anchor: usize, content: Content, at: &Marker) -> Result<(), DecodeError> {
         if self.expects_key() {
             return Err(error_at("a list or map cannot be the name of a field", at));
@@ -254,7 +263,8 @@ impl Builder {
         Ok(())
     }
 
-    /// Records a finished node's anchor and adds the node to its parent, or to the documents.
+    /// Adds a finished node to its parent, or to the documents. The node is also stored for later
+    /// aliases unless `anchor` is 0, which means that it has no anchor.
     fn complete(
         &mut self,
         anchor: usize,
@@ -271,12 +281,15 @@ impl Builder {
             }
             self.anchors.insert(anchor, built.clone());
         }
+
         let Some(frame) = self.stack.last_mut() else {
             self.documents.push((built.value, built.locations));
             return Ok(());
         };
         frame.nodes += built.nodes;
         let parts = &mut frame.parts;
+
+        // In a mapping, nodes alternate between a key and the value for that key.
         match &mut frame.content {
             Content::List(elements) => {
                 elements.push(built.value);
@@ -325,7 +338,8 @@ impl Builder {
     }
 }
 
-/// Inserts or overwrites a field.
+/// Inserts or overwrites a field of a mapping. `parts` holds the location of each of `fields`, and
+/// `index` maps each name to its position in both.
 fn replace(
     fields: &mut Fields,
     parts: &mut Vec<EntryLocation>,

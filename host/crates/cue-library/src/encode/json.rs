@@ -39,7 +39,7 @@ pub fn write_compact(out: &mut String, value: &Value) -> Result<(), NotConcrete>
     write(out, value, None, false)
 }
 
-/// Starts a line at a depth; does nothing for `None`, the compact form.
+/// Starts a new line that is indented by `depth` levels. Does nothing for `None`, the compact form.
 pub fn line(out: &mut String, depth: Option<usize>) {
     if let Some(depth) = depth {
         const LINE: &str = "\n                                                ";
@@ -49,6 +49,8 @@ pub fn line(out: &mut String, depth: Option<usize>) {
     }
 }
 
+/// Appends a value, and grows the stack for nested ones. `depth` is the indentation level, or
+/// `None` for compact output. With `html`, strings also escape `<`, `>` and `&`.
 fn write(
     out: &mut String,
     value: &Value,
@@ -63,6 +65,7 @@ fn write(
     }
 }
 
+/// The body of [`write()`], which has made sure that there is enough stack.
 fn write_inside(
     out: &mut String,
     value: &Value,

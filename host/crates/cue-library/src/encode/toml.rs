@@ -47,6 +47,7 @@ fn is_table(value: &Value) -> bool {
     }
 }
 
+/// Appends a value. `path` holds the keys of the enclosing tables, from which headers are made.
 fn write(
     out: &mut String,
     value: &Value,
@@ -87,6 +88,7 @@ fn write(
     Ok(())
 }
 
+/// Appends a struct as an inline table or as a section, with its fields sorted by name.
 fn write_table(
     out: &mut String,
     fields: &[(Arc<str>, Value)],
@@ -99,6 +101,7 @@ fn write_table(
         .filter(|(_, value)| *value != Value::Null)
         .collect();
     fields.sort_by(|(a, _), (b, _)| a.cmp(b));
+
     if place == Nesting::Inline {
         out.push('{');
         for (at, (name, value)) in fields.into_iter().enumerate() {
@@ -109,9 +112,12 @@ fn write_table(
         out.push('}');
         return Ok(());
     }
+
     if place == Nesting::Top && !path.is_empty() {
         out.push_str(&format!("[{}]\n", header(path)));
     }
+
+    // Plain values come first, because after a header they would belong to that table.
     let (tables, values): (Vec<_>, Vec<_>) =
         fields.into_iter().partition(|(_, value)| is_table(value));
     for (name, value) in &values {
@@ -130,6 +136,7 @@ fn write_table(
     Ok(())
 }
 
+/// The dotted key of a table, without the brackets.
 fn header(path: &[Arc<str>]) -> String {
     path.iter()
         .map(|name| key(name))
@@ -137,6 +144,7 @@ fn header(path: &[Arc<str>]) -> String {
         .join(".")
 }
 
+/// Formats a key, in quotes unless TOML allows it bare.
 fn key(name: &str) -> String {
     if !name.is_empty()
         && name
@@ -174,6 +182,7 @@ fn write_number(out: &mut String, number: &Number) {
     }
 }
 
+/// Appends a literal string in single quotes if possible, or else an escaped one in double quotes.
 fn write_string(out: &mut String, text: &str) {
     let control = |c: char| c != '\t' && (c.is_ascii_control() || c == '\u{7f}');
     if !text.contains(|c| c == '\'' || control(c)) {

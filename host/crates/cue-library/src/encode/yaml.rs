@@ -91,6 +91,7 @@ fn nested(out: &mut String, value: &Value, depth: usize) -> Result<(), NotConcre
     }
 }
 
+/// Writes a block sequence. `first_indented` is false if the first item continues the current line.
 fn items(
     out: &mut String,
     elements: &[Value],
@@ -116,6 +117,7 @@ fn items(
     Ok(())
 }
 
+/// Writes a scalar, or an empty list or struct. The caller handles collections that have entries.
 fn scalar(out: &mut String, value: &Value, depth: usize) -> Result<(), NotConcrete> {
     match value {
         Value::Null => out.push_str("null"),
@@ -151,6 +153,7 @@ fn number_text(number: &Number) -> String {
     }
 }
 
+/// Writes a string, as a literal block if it has several lines that a block can preserve.
 fn string(out: &mut String, text: &str, depth: usize) {
     if text.contains('\n') && fits_block(text) {
         block(out, text, depth)
@@ -187,6 +190,7 @@ fn is_printable(c: char) -> bool {
     matches!(c, ' '..='~' | '\u{a0}'..='\u{d7ff}' | '\u{e000}'..='\u{fefe}' | '\u{ff00}'..='\u{fffd}')
 }
 
+/// Writes a literal block (`|`), with the indicators that preserve leading and trailing whitespace.
 fn block(out: &mut String, text: &str, depth: usize) {
     out.push('|');
     if text.starts_with([' ', '\n']) {

@@ -43,18 +43,21 @@ fn wrong_kind(index: usize, wanted: &str) -> Failure {
     Failure::eval(format!("argument {} is not a {wanted}", index + 1))
 }
 
+/// The argument at `index`, of any kind.
 pub(super) fn value(arguments: &[Value], index: usize) -> Result<&Value> {
     arguments
         .get(index)
         .ok_or_else(|| Failure::eval(format!("argument {} is missing", index + 1)))
 }
 
+/// The string argument at `index`.
 pub(super) fn text(arguments: &[Value], index: usize) -> Result<&str> {
     value(arguments, index)?
         .as_str()
         .ok_or_else(|| wrong_kind(index, "string"))
 }
 
+/// The bytes of the string or bytes argument at `index`.
 pub(super) fn bytes(arguments: &[Value], index: usize) -> Result<&[u8]> {
     match value(arguments, index)? {
         Value::Bytes(bytes) => Ok(bytes),
@@ -76,6 +79,7 @@ pub(super) fn number(arguments: &[Value], index: usize) -> Result<&Number> {
     }
 }
 
+/// The integer argument at `index`, of any size.
 pub(super) fn big(arguments: &[Value], index: usize) -> Result<BigInt> {
     number(arguments, index)?
         .to_integer()
@@ -109,6 +113,7 @@ pub(super) fn unsigned(arguments: &[Value], index: usize) -> Result<u64> {
 /// The maximum exponent of a decimal argument, as in `cue`. Some builtins expand all digits.
 const MAXIMUM_EXPONENT: u64 = 100_000;
 
+/// The finite number at `index`, as a decimal. Fails if its exponent exceeds [`MAXIMUM_EXPONENT`].
 pub(super) fn decimal(arguments: &[Value], index: usize) -> Result<BigDecimal> {
     let decimal = number(arguments, index)?
         .to_decimal()
@@ -143,7 +148,8 @@ pub(super) fn list(arguments: &[Value], index: usize) -> Result<&[Value]> {
     }
 }
 
-/// A list of strings.
+/// The list of strings at `index`. A non-concrete element makes the call incomplete, even if
+/// another element has the wrong kind.
 pub(super) fn texts(arguments: &[Value], index: usize) -> Result<Vec<&str>> {
     let element = |(at, value): (usize, &'_ Value)| match value {
         Value::Partial { .. } | Value::Handle(_) => Err(Failure::incomplete(format!(
@@ -161,6 +167,8 @@ pub(super) fn texts(arguments: &[Value], index: usize) -> Result<Vec<&str>> {
         .collect()
 }
 
+/// The list of numbers at `index`. The first element that is not a number decides whether the
+/// failure is incomplete or permanent.
 pub(super) fn numbers(arguments: &[Value], index: usize) -> Result<Vec<&Number>> {
     let wrong = || Failure::eval(format!("argument {} is not a list of numbers", index + 1));
     let number = |value: &'_ Value| match value {

@@ -57,6 +57,7 @@ pub(super) static HMAC: Package = Package {
              \"SHA512_256\"\n",
 };
 
+/// `hmac.Sign(hash, key, data)`: the HMAC of `data` with the named hash function.
 fn sign(a: &[Value], _: &mut dyn Host) -> Result {
     let key = args::bytes(a, 1)?;
     let data = args::bytes(a, 2)?;

@@ -19,6 +19,7 @@ pub(super) static CSV: Package = Package {
     source: "",
 };
 
+/// `csv.Encode(rows)`. A field that is not a string is written as JSON.
 fn encode(a: &[Value], _: &mut dyn Host) -> Result {
     let field = |value: &'_ Value| match value {
         Value::String(text) => Ok(text.to_string()),

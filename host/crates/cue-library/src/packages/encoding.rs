@@ -79,6 +79,7 @@ pub(super) static HEX: Package = Package {
     source: "",
 };
 
+/// `hex.Decode(text)`: the bytes that pairs of hexadecimal digits stand for.
 fn decode(a: &[Value], _: &mut dyn Host) -> Result {
     let text = args::text(a, 0)?;
     let digits: Option<Vec<u32>> = text.chars().map(|c| c.to_digit(16)).collect();

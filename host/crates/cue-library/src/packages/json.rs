@@ -78,6 +78,7 @@ fn reformat(text: &str, layout: Option<(&str, &str)>) -> Result<String> {
         .trim_matches([' ', '\t', '\r', '\n'])
         .chars()
         .peekable();
+
     let line = |out: &mut String, depth: usize| {
         if let Some((prefix, indent)) = layout {
             out.push('\n');
@@ -85,6 +86,7 @@ fn reformat(text: &str, layout: Option<(&str, &str)>) -> Result<String> {
             (0..depth).for_each(|_| out.push_str(indent));
         }
     };
+
     while let Some(c) = characters.next() {
         match c {
             '"' => copy_string(&mut characters, &mut out),
@@ -114,6 +116,7 @@ fn reformat(text: &str, layout: Option<(&str, &str)>) -> Result<String> {
             _ => out.push(c),
         }
     }
+
     if layout.is_some() {
         // Whitespace after the value is kept.
         let rest = text.len() - text.trim_end_matches([' ', '\t', '\r', '\n']).len();
@@ -122,6 +125,7 @@ fn reformat(text: &str, layout: Option<(&str, &str)>) -> Result<String> {
     Ok(out)
 }
 
+/// Copies a JSON string unchanged. Its opening quotation mark has already been consumed.
 fn copy_string(characters: &mut impl Iterator<Item = char>, out: &mut String) {
     out.push('"');
     while let Some(c) = characters.next() {

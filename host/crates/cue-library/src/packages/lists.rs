@@ -120,6 +120,7 @@ pub(super) static LIST: Package = Package {
              T\n\tless: x > y\n}\n",
 };
 
+/// The second argument, as an index that must not be negative.
 fn index(a: &[Value]) -> Result<usize> {
     usize::try_from(args::integer(a, 1)?).map_err(|_| Failure::eval("negative index"))
 }
@@ -131,6 +132,7 @@ fn int_if_integral(number: Number) -> Result {
     }
 }
 
+/// Combines the numbers of the list argument with `step`, for `Sum` and `Product`.
 fn fold(a: &[Value], start: Number, step: fn(&Number, &Number) -> Number) -> Result {
     int_if_integral(
         args::numbers(a, 0)?
@@ -139,6 +141,7 @@ fn fold(a: &[Value], start: Number, step: fn(&Number, &Number) -> Number) -> Res
     )
 }
 
+/// The greatest or the least number of the list argument, depending on `wanted`.
 fn extreme(a: &[Value], wanted: std::cmp::Ordering) -> Result {
     let numbers = args::numbers(a, 0)?;
     let better = |best: &'_ Number, other: &'_ Number| other.compare(best) == Some(wanted);
@@ -169,6 +172,7 @@ fn unwrapped(element: &Value, kinds: Kinds, host: &mut dyn Host) -> Option<Value
     }
 }
 
+/// `list.Concat(lists)`. The result is unknown if any of the lists is unknown.
 fn concat(a: &[Value], host: &mut dyn Host) -> Result {
     let mut out = Vec::new();
     let mut is_known = true;
@@ -195,6 +199,7 @@ fn concat(a: &[Value], host: &mut dyn Host) -> Result {
     })
 }
 
+/// `list.FlattenN(list, depth)`: expands nested lists up to `depth` levels, or all if negative.
 fn flatten(a: &[Value], host: &mut dyn Host) -> Result {
     let depth = args::integer(a, 1)?;
     let mut out = Vec::new();
@@ -223,6 +228,7 @@ fn flatten(a: &[Value], host: &mut dyn Host) -> Result {
     Ok(Value::List(out))
 }
 
+/// `list.Repeat(list, count)`
 fn repeat(a: &[Value], host: &mut dyn Host) -> Result {
     let elements = args::list(a, 0)?;
     let count = args::integer(a, 1)?;
@@ -249,6 +255,7 @@ fn repeat(a: &[Value], host: &mut dyn Host) -> Result {
     ))
 }
 
+/// `list.Slice(list, from, to)`, where `to` is exclusive.
 fn slice(a: &[Value], _: &mut dyn Host) -> Result {
     let elements = args::list(a, 0)?;
     let from = args::integer(a, 1)?;
@@ -264,6 +271,7 @@ fn slice(a: &[Value], _: &mut dyn Host) -> Result {
     Ok(Value::List(elements.get(range).unwrap_or(&[]).to_vec()))
 }
 
+/// `list.Range(start, end, step)`: the numbers from `start` up to, but not including, `end`.
 fn range(a: &[Value], host: &mut dyn Host) -> Result {
     let start = args::decimal(a, 0)?;
     let end = args::decimal(a, 1)?;
@@ -280,8 +288,11 @@ fn range(a: &[Value], host: &mut dyn Host) -> Result {
             "end must be {word} than start when step is {sign}"
         )));
     }
+
+    // Refuse a huge range before building any of it.
     let count = crate::decimal::quotient_size(&(&end - &start), &step);
     args::check_size(host, count.saturating_mul(size_of::<Value>()))?;
+
     let mut out = Vec::new();
     let mut at = start;
     while if upwards { at < end } else { at > end } {
@@ -296,6 +307,7 @@ fn range(a: &[Value], host: &mut dyn Host) -> Result {
     Ok(Value::List(out))
 }
 
+/// `list.UniqueItems(list)`: compares every pair of elements, and charges the host for that work.
 fn unique(a: &[Value], host: &mut dyn Host) -> Result {
     let elements = args::list(a, 0)?;
     for (at, value) in elements.iter().enumerate() {
@@ -329,6 +341,8 @@ fn duplicate_message(value: &Value, first: usize, second: usize) -> String {
     format!("equal value{shown} at position {first} and {second}")
 }
 
+/// `list.MatchN(list, count, pattern)`: whether the number of elements that unify with `pattern`
+/// satisfies the constraint `count`.
 fn match_count(a: &[Value], host: &mut dyn Host) -> Result {
     let wanted = args::constraint(a, 1)?;
     let pattern = args::constraint(a, 2)?;
@@ -382,6 +396,8 @@ fn sort(a: &[Value], host: &mut dyn Host) -> Result {
     ))
 }
 
+/// Sorts stably with a CUE comparator. Unlike the standard sort, this can propagate the
+/// comparator's errors and tolerates an inconsistent order.
 fn merge_sort<'v>(
     mut elements: Vec<&'v Value>,
     comparator: Node,

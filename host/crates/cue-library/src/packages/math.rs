@@ -197,6 +197,7 @@ Ln10: 2.3025850929940456840179914546843642076011014886287729760333278
 Log10E: 0.43429448190325182765112891891660508229439700580366656611445378
 ";
 
+/// The first argument as the order of a Bessel function, clamped to ±1,000,000.
 fn order(a: &[Value]) -> Result<i32> {
     Ok(args::integer(a, 0)?.clamp(-1_000_000, 1_000_000) as i32)
 }
@@ -309,6 +310,7 @@ fn cube_root(x: &BigDecimal) -> Result {
     to_full_precision(&if x.is_negative() { -root } else { root })
 }
 
+/// `math.MultipleOf(x, y)`. Fails if the quotient would exceed the size limit for integers.
 fn multiple_of(a: &[Value], _: &mut dyn Host) -> Result {
     let x = args::decimal(a, 0)?;
     let y = args::decimal(a, 1)?;
@@ -320,6 +322,7 @@ fn multiple_of(a: &[Value], _: &mut dyn Host) -> Result {
     boolean((x % y).is_zero())
 }
 
+/// `x` to the power of `y`, in decimal arithmetic where possible.
 fn power(x: &BigDecimal, y: &BigDecimal) -> Result {
     let invalid = || Failure::eval("invalid operation");
     if x.is_zero() {
@@ -329,11 +332,14 @@ fn power(x: &BigDecimal, y: &BigDecimal) -> Result {
             _ => int(0),
         };
     }
+
     let exponent = y
         .is_integer()
         .then(|| y.to_i64())
         .flatten()
         .filter(|exponent| exponent.unsigned_abs() <= 100_000);
+
+    // A fractional or huge exponent needs `e^(y ln x)`, or `f64` if `x` is negative.
     let Some(exponent) = exponent else {
         if x.is_negative() {
             return if y.is_integer() {
@@ -350,6 +356,8 @@ fn power(x: &BigDecimal, y: &BigDecimal) -> Result {
             y * natural_logarithm(x)?,
         ))?);
     };
+
+    // Exponentiation by squaring.
     let mut result = BigDecimal::from(1);
     let mut base = x.clone();
     let mut rest = exponent.unsigned_abs();
@@ -362,6 +370,7 @@ fn power(x: &BigDecimal, y: &BigDecimal) -> Result {
             base = crate::decimal::round(&(&base * &base));
         }
     }
+
     if exponent < 0 {
         let quotient = Number::Int(1)
             .divide(&Number::from(result))

@@ -55,6 +55,7 @@ fn shift_left(a: &[Value], _: &mut dyn Host) -> Result {
     int(number << by)
 }
 
+/// `bits.Set(number, index, bit)`: `number` with the bit at `index` set to 0 or 1.
 fn set(a: &[Value], _: &mut dyn Host) -> Result {
     let mut number = args::big(a, 0)?;
     let at = args::integer(a, 1)?;
@@ -78,6 +79,7 @@ pub(super) fn jacobi(a: &[Value], _: &mut dyn Host) -> Result {
             "the second argument of Jacobi must be odd, but is {y}"
         )));
     }
+
     let mut sign: i64 = if y < BigInt::from(0) && x < BigInt::from(0) {
         -1
     } else {
@@ -87,6 +89,8 @@ pub(super) fn jacobi(a: &[Value], _: &mut dyn Host) -> Result {
     let mut x = num_integer::Integer::mod_floor(&x, &BigInt::from(y.clone()))
         .magnitude()
         .clone();
+
+    // Remove factors of two, then swap the operands by the law of quadratic reciprocity.
     while x != BigUint::from(0_u8) {
         while !x.bit(0) {
             x >>= 1_u8;

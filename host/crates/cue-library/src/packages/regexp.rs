@@ -153,6 +153,8 @@ impl Pattern {
         out.push_str(template);
     }
 
+    /// The group that `name` refers to: by number, or else the first group of that name that
+    /// matched.
     fn group<'t>(&self, found: &regex::Captures<'t>, name: &str) -> Option<regex::Match<'t>> {
         match name.parse() {
             Ok(number) if name == "0" || !name.starts_with('0') => found.get(number),
@@ -164,7 +166,7 @@ impl Pattern {
     }
 }
 
-/// Takes `name` or `{name}` off a text.
+/// Splits a leading `name` or `{name}` off `text`, and returns the name and the rest.
 fn reference(text: &str) -> Option<(&str, &str)> {
     let (text, end) = text
         .strip_prefix('{')
@@ -249,6 +251,7 @@ pub fn compile(pattern: &str) -> Result<Pattern> {
     })
 }
 
+/// The third argument: the maximum number of matches, which is unlimited if negative.
 fn limit(a: &[Value]) -> Result<usize> {
     Ok(usize::try_from(args::integer(a, 2)?).unwrap_or(usize::MAX))
 }
@@ -257,6 +260,7 @@ fn group_text(captures: &regex::Captures<'_>, number: usize) -> Value {
     Value::string(captures.get(number).map_or("", |group| group.as_str()))
 }
 
+/// The whole match and each group, as a list of strings.
 fn groups(pattern: &Pattern, captures: &regex::Captures<'_>) -> Value {
     Value::List(
         (0..=pattern.names.len())
@@ -265,6 +269,7 @@ fn groups(pattern: &Pattern, captures: &regex::Captures<'_>) -> Value {
     )
 }
 
+/// The named groups of a match, as a struct.
 fn named(pattern: &Pattern, captures: &regex::Captures<'_>) -> Value {
     // Sorted by name, as CUE does for a Go map.
     let fields: BTreeMap<Arc<str>, Value> = (1..)
@@ -276,6 +281,7 @@ fn named(pattern: &Pattern, captures: &regex::Captures<'_>) -> Value {
 
 type Convert = fn(&Pattern, &regex::Captures<'_>) -> Value;
 
+/// Searches the second argument for the pattern in the first, and converts the first match.
 fn first(a: &[Value], host: &mut dyn Host, convert: Convert) -> Result {
     let pattern = compile_and_charge(a, host)?;
     let captures = pattern
@@ -285,6 +291,8 @@ fn first(a: &[Value], host: &mut dyn Host, convert: Convert) -> Result {
     Ok(convert(&pattern, &captures))
 }
 
+/// Searches the second argument for the pattern in the first, and converts each match up to the
+/// limit. Finding no match is an error.
 fn all(a: &[Value], host: &mut dyn Host, convert: Convert) -> Result {
     let pattern = compile_and_charge(a, host)?;
     let found = pattern
@@ -310,6 +318,7 @@ fn quote(text: &str) -> String {
     out
 }
 
+/// `ReplaceAll(pattern, text, replacement)`. With `expand`, `$1` and `$name` stand for groups.
 fn replace(a: &[Value], host: &mut dyn Host, expand: bool) -> Result {
     let pattern = compile_and_charge(a, host)?;
     let text = args::text(a, 1)?;

@@ -110,6 +110,8 @@ pub(super) static STRCONV: Package = Package {
     source: "IntSize: 64\n",
 };
 
+/// Parses a signed integer in a base from 2 to 62. With base 0, a prefix such as `0x` selects the
+/// base, and underscores may separate digits.
 fn parse_integer(text: &str, base: i64) -> Result<BigInt> {
     let invalid = || Failure::eval(format!("parsing {text:?}: invalid syntax"));
     let (negative, digits) = match text.strip_prefix('-') {
@@ -140,6 +142,7 @@ fn parse_integer(text: &str, base: i64) -> Result<BigInt> {
         2..=62 => (base as u32, digits.to_owned()),
         _ => return Err(Failure::eval(format!("invalid base {base}"))),
     };
+
     let digits: Option<Vec<u8>> = digits.bytes().map(|byte| digit(byte, base)).collect();
     let digits = digits
         .filter(|digits| !digits.is_empty())
@@ -160,6 +163,8 @@ fn digit(byte: u8, base: u32) -> Option<u8> {
     (u32::from(value) < base).then_some(value)
 }
 
+/// Returns `value` unless it needs more than `bits` bits. Zero `bits` means no limit, and a
+/// negative number is an error.
 fn fits(value: BigInt, bits: i64, needed: i64) -> Result {
     if bits < 0 || bits > 0 && needed > bits {
         return Err(Failure::eval(format!("{value}: value out of range")));
@@ -167,7 +172,8 @@ fn fits(value: BigInt, bits: i64, needed: i64) -> Result {
     int(value)
 }
 
-/// Removes `_` digit separators; `None` if one is misplaced.
+/// Removes `_` digit separators, or returns `None` if one is not between two digits. A leading `_`
+/// is allowed unless `first_needs_digit` is set.
 fn without_underscores(text: &str, first_needs_digit: bool) -> Option<String> {
     let bytes = text.as_bytes();
     let is_digit = |at: Option<usize>| {
@@ -211,6 +217,8 @@ fn parse_hexadecimal(text: &str) -> Option<f64> {
     Some(libm::ldexp(mantissa, shift as i32))
 }
 
+/// `strconv.ParseFloat(text, bits)`: parses a decimal or hexadecimal float, rounded to `f32` if
+/// `bits` is 32.
 fn parse_float(a: &[Value], _: &mut dyn Host) -> Result {
     let text = args::text(a, 0)?;
     let invalid = || {
@@ -218,6 +226,7 @@ fn parse_float(a: &[Value], _: &mut dyn Host) -> Result {
             "strconv.ParseFloat: parsing {text:?}: invalid syntax"
         ))
     };
+
     let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
     if let Some(digits) = unsigned
         .strip_prefix("0x")
@@ -240,6 +249,7 @@ fn parse_float(a: &[Value], _: &mut dyn Host) -> Result {
             magnitude
         });
     }
+
     let text = &without_underscores(text, true).ok_or_else(invalid)?;
     if text.is_empty()
         || text.starts_with(char::is_whitespace)
@@ -260,6 +270,7 @@ fn parse_float(a: &[Value], _: &mut dyn Host) -> Result {
     from_float(value)
 }
 
+/// `strconv.FormatInt(value, base)`, for bases from 2 to 62.
 fn format_integer(a: &[Value], _: &mut dyn Host) -> Result {
     let value = args::big(a, 0)?;
     let base = args::integer(a, 1)?;
@@ -283,6 +294,8 @@ fn format_integer(a: &[Value], _: &mut dyn Host) -> Result {
     }
 }
 
+/// `strconv.FormatFloat(value, format, precision, bits)`. The format is a letter or its code, and a
+/// negative precision means as many digits as are needed.
 fn format_float(a: &[Value], host: &mut dyn Host) -> Result {
     let form = match args::value(a, 1)? {
         Value::String(text) if text.len() == 1 => {
@@ -299,6 +312,7 @@ fn format_float(a: &[Value], host: &mut dyn Host) -> Result {
             ));
         }
     };
+
     let value = args::float(a, 0)?;
     let single = match args::integer(a, 3)? {
         32 => true,
@@ -307,6 +321,7 @@ fn format_float(a: &[Value], host: &mut dyn Host) -> Result {
     };
     let precision = usize::try_from(args::integer(a, 2)?).ok();
     args::check_size(host, precision.unwrap_or(0))?;
+
     if !value.is_finite() {
         return string(if value.is_nan() {
             "NaN"
@@ -358,7 +373,7 @@ fn decompose(value: f64) -> (&'static str, u64, i32) {
     )
 }
 
-/// `4503599627370496p-52`
+/// Go's `%b` format, such as `4503599627370496p-52`. `single` is set for a bit size of 32.
 fn binary(value: f64, single: Option<f32>) -> String {
     match single {
         None => {
@@ -382,7 +397,7 @@ fn binary(value: f64, single: Option<f32>) -> String {
     }
 }
 
-/// `0x1.8p+01`
+/// Go's `%x` or `%X` format, such as `0x1.8p+01`, with `precision` digits after the point.
 fn hexadecimal(value: f64, precision: Option<usize>, form: char) -> String {
     let (sign, mantissa, exponent) = decompose(value);
     let mut exponent = if mantissa == 0 { 0 } else { exponent + 52 };
@@ -392,6 +407,8 @@ fn hexadecimal(value: f64, precision: Option<usize>, form: char) -> String {
         mantissa <<= 1;
         exponent -= 1;
     }
+
+    // The mantissa has 13 hexadecimal digits. Round half to even if fewer are wanted.
     if let Some(precision) = precision.filter(|precision| *precision < 13) {
         let dropped = 52 - precision * 4;
         let rest = mantissa & ((1 << dropped) - 1);
@@ -406,6 +423,7 @@ fn hexadecimal(value: f64, precision: Option<usize>, form: char) -> String {
             exponent += 1;
         }
     }
+
     let digits = format!("{:013x}", mantissa & ((1 << 52) - 1));
     let fraction = match precision {
         Some(precision) => format!("{digits:0<precision$}")
@@ -428,6 +446,7 @@ fn hexadecimal(value: f64, precision: Option<usize>, form: char) -> String {
     }
 }
 
+/// Go's `%f` format. `single` is set for a bit size of 32.
 fn fixed(value: f64, single: Option<f32>, precision: Option<usize>) -> String {
     match (precision, single) {
         (Some(precision), None) => format!("{value:.precision$}"),
@@ -437,7 +456,7 @@ fn fixed(value: f64, single: Option<f32>, precision: Option<usize>) -> String {
     }
 }
 
-/// `d.ddde±dd`
+/// Go's `%e` or `%E` format, `d.ddde±dd`. `single` is set for a bit size of 32.
 fn scientific(value: f64, single: Option<f32>, precision: Option<usize>, form: char) -> String {
     let text = match (precision, single) {
         (Some(precision), None) => format!("{value:.precision$e}"),
@@ -451,6 +470,7 @@ fn scientific(value: f64, single: Option<f32>, precision: Option<usize>, form: c
     format!("{mantissa}{form}{sign}{:02}", exponent.abs())
 }
 
+/// Go's `%g` or `%G` format: scientific for large and small exponents, and otherwise fixed.
 fn general(value: f64, single: Option<f32>, precision: Option<usize>, form: char) -> String {
     let e = if form == 'G' { 'E' } else { 'e' };
     let digits = precision.map(|precision| precision.max(1));
@@ -477,6 +497,7 @@ fn general(value: f64, single: Option<f32>, precision: Option<usize>, form: char
     fixed(value, single, Some(decimals))
 }
 
+/// The first argument as a character, or `None` if it is not a valid code point.
 fn character(a: &[Value]) -> Result<Option<char>> {
     Ok(u32::try_from(args::integer(a, 0)?)
         .ok()
@@ -508,6 +529,7 @@ fn quote_character(a: &[Value], keep: fn(char) -> bool) -> Result {
     string(quote(c.encode_utf8(&mut [0; 4]), '\'', keep))
 }
 
+/// Encloses `text` in `mark`, with Go's escapes for the characters that `keep` rejects.
 pub(super) fn quote(text: &str, mark: char, keep: impl Fn(char) -> bool) -> String {
     let mut out = String::from(mark);
     for c in text.chars() {

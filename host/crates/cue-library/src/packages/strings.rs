@@ -207,6 +207,7 @@ fn map_word_initials(text: &str, change: impl Fn(char) -> char) -> String {
     text.chars().map(next).collect()
 }
 
+/// A search's result as an integer, which is -1 if nothing was found.
 fn position(at: Option<usize>) -> Result {
     int(at.map_or(-1, |at| at as i64))
 }
@@ -272,6 +273,7 @@ fn repeat(a: &[Value], host: &mut dyn Host) -> Result {
     string(text.repeat(count))
 }
 
+/// `strings.Replace(text, old, new, limit)`. A negative limit replaces every occurrence.
 fn replace(a: &[Value], host: &mut dyn Host) -> Result {
     let text = args::text(a, 0)?;
     let old = args::text(a, 1)?;
@@ -284,7 +286,8 @@ fn replace(a: &[Value], host: &mut dyn Host) -> Result {
     string(text.replacen(old, new, limit))
 }
 
-/// Splits into at most `limit` pieces (negative: all), which may keep the separator.
+/// Splits `text` into at most `limit` pieces, or all if `limit` is negative. With `keep`, each
+/// piece retains its separator. An empty separator splits between characters.
 fn split(text: &str, separator: &str, limit: i64, keep: bool) -> Vec<String> {
     let Ok(limit) = usize::try_from(if limit < 0 { i64::MAX } else { limit }) else {
         return Vec::new();

@@ -22,6 +22,7 @@ fn count(a: &[Value]) -> Result<i64> {
     }
 }
 
+/// `struct.MinFields(value, count)`
 fn minimum(a: &[Value], host: &mut dyn Host) -> Result {
     let count = count(a)?;
     let wanted = args::integer(a, 1)?;
@@ -42,6 +43,7 @@ fn minimum(a: &[Value], host: &mut dyn Host) -> Result {
     })
 }
 
+/// `struct.MaxFields(value, count)`
 fn maximum(a: &[Value], host: &mut dyn Host) -> Result {
     let count = count(a)?;
     let wanted = args::integer(a, 1)?;

@@ -3,6 +3,7 @@
 use super::calendar::DateTime;
 use super::layout::{self, Element, MONTHS, Offset, Pad, WEEK_DAYS, short};
 
+/// Formats a time according to a Go layout.
 pub(crate) fn format(stamp: &DateTime, layout: &str) -> String {
     let mut out = Vec::new();
     let mut rest = layout.as_bytes();
@@ -18,6 +19,7 @@ pub(crate) fn format(stamp: &DateTime, layout: &str) -> String {
     String::from_utf8_lossy(&out).into_owned()
 }
 
+/// Appends the part of `stamp` that one element of a layout stands for.
 fn write(out: &mut String, stamp: &DateTime, element: Element) {
     match element {
         Element::ShortYear => number(out, stamp.year.max(0) % 100, 2),
@@ -93,6 +95,7 @@ fn padded(out: &mut String, value: i64, pad: Pad, width: usize) {
     }
 }
 
+/// Appends a UTC offset of `seconds`, such as `+01:00` or `Z`.
 fn offset(out: &mut String, seconds: i64, form: Offset) {
     if form.zulu && seconds == 0 {
         out.push('Z');
@@ -114,6 +117,8 @@ fn offset(out: &mut String, seconds: i64, form: Offset) {
     }
 }
 
+/// Appends the separator and up to `digits` digits of a second. With `trim`, trailing zeros are
+/// dropped, and so is the separator if no digit remains.
 fn fraction(out: &mut String, nanosecond: i64, digits: usize, trim: bool, separator: u8) {
     if trim && nanosecond == 0 {
         return;

@@ -45,6 +45,7 @@ pub(crate) fn parse(layout: &str, text: &str) -> Parsed<DateTime> {
                 Err(format!("parsing time {text:?}: extra text"))
             };
         };
+
         layout_rest = after;
         let before = reader;
         let wrong = || {
@@ -63,6 +64,7 @@ pub(crate) fn parse(layout: &str, text: &str) -> Parsed<DateTime> {
 }
 
 impl TimeFields {
+    /// Fails with the name of the first field that is out of range.
     fn check_ranges(&self) -> Result<(), &'static str> {
         match self {
             _ if !(0..24).contains(&self.hour) => Err("hour"),
@@ -73,12 +75,14 @@ impl TimeFields {
         }
     }
 
+    /// Applies AM/PM and the day of the year, fills in defaults, and checks that the day exists.
     fn into_date_time(mut self) -> Parsed<DateTime> {
         match self.afternoon {
             Some(true) if self.hour < 12 => self.hour += 12,
             Some(false) if self.hour == 12 => self.hour = 0,
             _ => {}
         }
+
         if let Some(year_day) = self.year_day {
             let (month, day) =
                 day_of_year(self.year, year_day).ok_or("day-of-year out of range")?;
@@ -89,6 +93,7 @@ impl TimeFields {
             self.month = Some(month);
             self.day = Some(day);
         }
+
         let month = self.month.unwrap_or(1);
         let day = self.day.unwrap_or(1);
         if day < 1 || day > days_in(month, self.year) {
@@ -164,7 +169,7 @@ impl<'t> TimeReader<'t> {
         Some(self)
     }
 
-    /// A number of one or two digits.
+    /// Reads a number of two digits, or of one or two unless `fixed` is set.
     fn number(&mut self, fixed: bool) -> Option<i64> {
         self.digits(2, if fixed { 2 } else { 1 })
     }
@@ -177,6 +182,8 @@ impl<'t> TimeReader<'t> {
         Some(value(self.take(count)?))
     }
 
+    /// Reads one of `names`, ignoring case, and returns its index. `spelling` may abbreviate each
+    /// name.
     fn name(&mut self, names: &[&str], length: fn(&str) -> &str) -> Option<i64> {
         let matches = |name: &&str| {
             self.rest
@@ -188,6 +195,8 @@ impl<'t> TimeReader<'t> {
         Some(at as i64)
     }
 
+    /// Reads one element of a layout into `parts`. `after` is the rest of the layout. Returns
+    /// `None` if the text does not match.
     fn element(&mut self, element: Element, parts: &mut TimeFields, after: &[u8]) -> Option<()> {
         match element {
             Element::ShortYear => {
@@ -284,6 +293,7 @@ impl<'t> TimeReader<'t> {
         nanoseconds(self.take(1 + count)?)
     }
 
+    /// Reads a UTC offset in the given form into `parts`.
     fn offset(&mut self, form: Offset, parts: &mut TimeFields) -> Option<()> {
         if form.zulu && self.rest.first() == Some(&b'Z') {
             self.take(1)?;

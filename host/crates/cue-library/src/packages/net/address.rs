@@ -212,6 +212,8 @@ impl Cidr {
         }
     }
 
+    /// Parses `address/bits`. The address has no zone, and the prefix length no sign or leading
+    /// zero.
     pub(super) fn parse(text: &str) -> Result<Self> {
         let invalid = || Failure::eval(format!("invalid IP CIDR {text:?}"));
         let (address, bits) = text.rsplit_once('/').ok_or_else(invalid)?;
@@ -228,6 +230,7 @@ impl Cidr {
         Ok(Self { address, bits })
     }
 
+    /// A block with the same prefix length at another address.
     pub(super) fn with(&self, address: Address) -> Self {
         Self {
             address,
@@ -249,6 +252,8 @@ impl Cidr {
         (0..self.address.bytes().len()).map(byte).collect()
     }
 
+    /// Builds an address by combining each byte of the block's address with the same byte of its
+    /// mask.
     fn map(&self, combine: fn(u8, u8) -> u8) -> Address {
         let bytes: Vec<u8> = self
             .address

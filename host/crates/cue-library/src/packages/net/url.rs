@@ -63,6 +63,7 @@ pub(super) fn unescape(text: &str, part: UrlComponent) -> Result<String> {
                     }
                     UrlComponent::Path | UrlComponent::Query => true,
                 };
+
                 let end = text
                     .char_indices()
                     .map(|(at, _)| at)
@@ -105,6 +106,7 @@ pub(super) fn check(text: &str) -> Result<bool> {
     Ok(absolute)
 }
 
+/// Validates a URL without its fragment, and returns whether it has a scheme.
 fn check_parts(url: &str) -> Result<bool> {
     let (scheme, rest) = cut_scheme(url)?;
     let absolute = !scheme.is_empty();
@@ -124,6 +126,7 @@ fn check_parts(url: &str) -> Result<bool> {
             ));
         }
     }
+
     let path = match rest.strip_prefix("//") {
         Some(rest) if absolute || !rest.starts_with('/') => {
             let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
@@ -148,6 +151,7 @@ fn cut_scheme(url: &str) -> Result<(&str, &str)> {
     }
 }
 
+/// Validates `user@host:port`, in which the user and the port are optional.
 fn check_authority(authority: &str) -> Result<()> {
     let (user, host) = match authority.rsplit_once('@') {
         Some((user, host)) => (user, host),
@@ -162,6 +166,7 @@ fn check_authority(authority: &str) -> Result<()> {
     Ok(())
 }
 
+/// Validates a host name or a bracketed IPv6 address, with an optional port.
 fn check_host(host: &str) -> Result<()> {
     let check_port = |text: &str| {
         let digits = text

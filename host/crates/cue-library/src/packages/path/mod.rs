@@ -95,6 +95,7 @@ pub fn directory_name(path: &str) -> String {
     Paths(System::Unix).directory(path)
 }
 
+/// The path rules of the operating system named at `index`, or Unix's if the argument is omitted.
 fn system(a: &[crate::Value], index: usize) -> Result<Paths> {
     if a.len() <= index {
         Ok(Paths(System::Unix))

@@ -36,6 +36,8 @@ pub(super) fn matches(pattern: &str, name: &str, paths: Paths) -> Result<bool> {
         {
             return Err(Failure::eval("syntax error in pattern"));
         }
+
+        // A star extends each reached position up to the next separator.
         if *star {
             for at in 0..name.len() {
                 if reached.get(at) == Some(&true)
@@ -46,6 +48,7 @@ pub(super) fn matches(pattern: &str, name: &str, paths: Paths) -> Result<bool> {
                 }
             }
         }
+
         for step in steps {
             let mut next = vec![false; name.len() + 1];
             for (at, c) in name.iter().enumerate() {
@@ -107,6 +110,7 @@ fn parse(pattern: &str, paths: Paths) -> Result<Vec<(bool, Vec<CharMatcher>)>> {
 
 type Chars<'t> = std::iter::Peekable<std::str::Chars<'t>>;
 
+/// Parses a character class after its `[`. Returns `None` if the class is malformed.
 fn class(characters: &mut Chars<'_>, escapes: bool) -> Option<CharMatcher> {
     let negated = characters.next_if_eq(&'^').is_some();
     let mut ranges = Vec::new();

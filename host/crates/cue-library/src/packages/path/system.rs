@@ -78,6 +78,8 @@ impl Paths {
         {
             return 2;
         }
+
+        // What remains is a UNC path, which needs both a host and a share.
         let slash = |at: usize| matches!(bytes.get(at), Some(b'/' | b'\\'));
         let named = |at: usize| {
             bytes
@@ -150,6 +152,7 @@ impl Paths {
                 format!("{path}.")
             };
         }
+
         let rooted = rest.starts_with(|c| self.separates(c));
         let mut parts: Vec<&str> = Vec::new();
         for part in rest.split(|c| self.separates(c)) {
@@ -180,6 +183,7 @@ impl Paths {
         volume.len() + rest.rfind(|c| self.separates(c)).map_or(0, |at| at + 1)
     }
 
+    /// Splits a path after its last separator, into a directory and a file name.
     pub(super) fn split(self, path: &str) -> (&str, &str) {
         path.split_at_checked(self.directory_length(path))
             .unwrap_or((path, ""))
@@ -190,6 +194,7 @@ impl Paths {
         file.rfind('.').and_then(|at| file.get(at..)).unwrap_or("")
     }
 
+    /// The last element of a path, ignoring trailing separators, like Go's `filepath.Base`.
     pub(super) fn base(self, path: &str) -> String {
         if path.is_empty() {
             return ".".to_owned();
@@ -202,6 +207,7 @@ impl Paths {
         }
     }
 
+    /// All but the last element of a path, cleaned, like Go's `filepath.Dir`.
     pub(super) fn directory(self, path: &str) -> String {
         let (directory, _) = self.split(path);
         let (volume, rest) = self.cut_volume(path);
@@ -216,6 +222,7 @@ impl Paths {
         }
     }
 
+    /// Splits a list of paths, such as the value of `PATH`.
     pub(super) fn split_list(self, path: &str) -> Vec<String> {
         if path.is_empty() {
             return Vec::new();
@@ -237,6 +244,7 @@ impl Paths {
         }
     }
 
+    /// Joins and cleans path elements, and ignores empty ones, like Go's `filepath.Join`.
     pub(super) fn join(self, parts: &[&str]) -> String {
         let Some(first) = parts.iter().position(|part| !part.is_empty()) else {
             return String::new();
@@ -249,6 +257,7 @@ impl Paths {
         if !self.windows() {
             return self.clean(&parts.join(&separator));
         }
+
         if head.len() == 2 && head.ends_with(':') {
             // A bare drive such as `C:` gets no separator: the path stays relative to that drive's
             // current directory.
@@ -261,6 +270,7 @@ impl Paths {
                 tail.get(next..).unwrap_or(&[]).join(&separator)
             ));
         }
+
         let joined = self.clean(&parts.join(&separator));
         let share = |path: &str| self.volume_length(path) > 2;
         let head = self.clean(head);
@@ -276,6 +286,7 @@ impl Paths {
         }
     }
 
+    /// The clean path of `below`, which is taken relative to `directory` unless it is absolute.
     pub(super) fn resolve(self, directory: &str, below: &str) -> String {
         if self.is_absolute(below) {
             return self.clean(below);
@@ -283,6 +294,7 @@ impl Paths {
         self.join(&[&self.clean(directory), below])
     }
 
+    /// Whether two paths are equal, ignoring case on Windows.
     fn same(self, a: &str, b: &str) -> bool {
         if !self.windows() {
             return a == b;
@@ -300,6 +312,7 @@ impl Paths {
         if self.same(&base, &target) {
             return Ok(".".to_owned());
         }
+
         let base_volume = self.volume(from);
         let target_volume = self.volume(to);
         let base = base.get(base_volume.len()..).unwrap_or("");
@@ -311,6 +324,8 @@ impl Paths {
         {
             return Err(impossible());
         }
+
+        // Go up from the base to the common prefix, and then down to the target.
         let parts = |path: &'_ str| -> Vec<String> {
             if path.is_empty() {
                 Vec::new()

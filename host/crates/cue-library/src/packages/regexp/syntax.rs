@@ -15,7 +15,8 @@ type Result<T> = std::result::Result<T, &'static str>;
 #[derive(Default)]
 pub(super) struct Translation {
     pub(super) pattern: String,
-    /// For each group. Unlike the crate, Go lets them repeat, and start with a digit.
+    /// The name of each group, if any. Unlike the crate, Go lets names repeat and start with a
+    /// digit.
     pub(super) names: Vec<Option<String>>,
 }
 
@@ -39,6 +40,7 @@ struct Translator<'p> {
     written_names: std::collections::HashSet<&'p str>,
 }
 
+/// Validates a pattern in Go's syntax, and rewrites it for the `regex` crate.
 pub(super) fn translate(pattern: &str) -> Result<Translation> {
     let mut translator = Translator {
         rest: pattern,
@@ -57,7 +59,7 @@ pub(super) fn translate(pattern: &str) -> Result<Translation> {
     }
 }
 
-/// A member of a class. Surrogates are left out, since no text has one.
+/// Formats a range of code points for a class. Surrogates are left out, since no text has one.
 fn range(low: u32, high: u32) -> String {
     let low = char::from_u32(low).unwrap_or('\u{e000}');
     let high = char::from_u32(high).unwrap_or('\u{d7ff}');
@@ -90,6 +92,7 @@ impl<'p> Translator<'p> {
         Some(next)
     }
 
+    /// Consumes the input through `end`, and returns the text before `end`.
     fn until(&mut self, end: &str) -> Option<&'p str> {
         let (before, rest) = self.rest.split_once(end)?;
         self.rest = rest;
@@ -103,7 +106,8 @@ impl<'p> Translator<'p> {
             .any(|pair| pair == (flag, true))
     }
 
-    /// Writes something that can be repeated, and that `flag` affects.
+    /// Writes a repeatable item. If `flag` is set, the item is wrapped in a group that sets the
+    /// flag.
     fn atom(&mut self, text: &str, flag: char) {
         if self.has(flag) {
             self.out.pattern += &format!("(?{flag}:{text})");
@@ -118,7 +122,8 @@ impl<'p> Translator<'p> {
         self.atom(text.as_deref().unwrap_or(NO_CHARACTER), 'i');
     }
 
-    /// Reads a repetition operator. A brace that starts none is a literal.
+    /// Reads a repetition operator, and returns its minimum and maximum counts. Consumes nothing if
+    /// there is no operator, as for a literal brace.
     fn counts(&mut self) -> Option<(u32, Option<u32>)> {
         let signs = [("*", (0, None)), ("+", (1, None)), ("?", (0, Some(1)))];
         if let Some((_, counts)) = signs.into_iter().find(|(sign, _)| self.eat(sign)) {
@@ -133,6 +138,8 @@ impl<'p> Translator<'p> {
         Some((least, most))
     }
 
+    /// Writes a repetition of the preceding item. A `?` that follows inverts the greediness, and so
+    /// does the flag `U`.
     fn repeat(&mut self, least: u32, most: Option<u32>) -> Result<()> {
         let inner = self.operand.ok_or("there is nothing to repeat")?;
         let product = inner.saturating_mul(most.unwrap_or(least.max(1)));
@@ -153,6 +160,7 @@ impl<'p> Translator<'p> {
         Ok(())
     }
 
+    /// Translates the next item of the pattern, which is not a repetition operator.
     fn token(&mut self) -> Result<()> {
         self.level.repetitions = self.level.repetitions.max(self.operand.unwrap_or(1));
         let specials = [
@@ -191,6 +199,8 @@ impl<'p> Translator<'p> {
         Ok(())
     }
 
+    /// Translates what follows a `(`: the start of a group, or flags for the current group as in
+    /// `(?i)`.
     fn group(&mut self) -> Result<()> {
         let around = self.level;
         if self.eat("?P<") || self.eat("?<") {
@@ -224,7 +234,7 @@ impl<'p> Translator<'p> {
         Ok(())
     }
 
-    /// Returns whether there were any.
+    /// Reads flag letters and sets those flags to `value`. Returns whether there was any letter.
     fn set_flags(&mut self, value: bool) -> bool {
         let length = self.rest.len() - self.rest.trim_start_matches(FLAGS).len();
         let (letters, rest) = self.rest.split_at(length);
@@ -237,6 +247,7 @@ impl<'p> Translator<'p> {
         !letters.is_empty()
     }
 
+    /// Translates a character class after its `[`.
     fn class(&mut self) -> Result<()> {
         let mut class = String::from(if self.eat("^") { "[^" } else { "[" });
         loop {
@@ -248,6 +259,7 @@ impl<'p> Translator<'p> {
         }
     }
 
+    /// Translates one member of a class: a named class, an escaped class, a character or a range.
     fn member(&mut self) -> Result<String> {
         if let Some((name, rest)) = self
             .rest
@@ -314,6 +326,7 @@ impl<'p> Translator<'p> {
         Some((members, is_negated))
     }
 
+    /// Reads one character, which may be escaped, and returns its code point.
     fn character(&mut self) -> Result<u32> {
         match self.take().ok_or("unclosed character class")? {
             '\\' => self.escape().ok_or("invalid escape sequence"),
@@ -321,6 +334,7 @@ impl<'p> Translator<'p> {
         }
     }
 
+    /// Reads what follows a backslash, and returns the code point that it stands for.
     fn escape(&mut self) -> Option<u32> {
         let octal = self
             .rest
@@ -346,6 +360,7 @@ impl<'p> Translator<'p> {
         }
     }
 
+    /// Reads exactly `length` digits in `base` as a number.
     fn digits(&mut self, length: usize, base: u32) -> Option<u32> {
         (0..length).try_fold(0_u32, |code, _| {
             code.checked_mul(base)?

@@ -15,6 +15,7 @@ pub(in super::super) static TABWRITER: Package = Package {
     source: "",
 };
 
+/// `tabwriter.Write(input)`: aligns the columns of a text, or of a list of lines.
 fn write(a: &[Value], host: &mut dyn Host) -> Result {
     let text = |value: &'_ Value| match value {
         Value::String(text) => Ok(text.to_string()),
@@ -42,6 +43,7 @@ fn write(a: &[Value], host: &mut dyn Host) -> Result {
     string(out)
 }
 
+/// Appends `section` to `out` with its tab-terminated cells padded into columns.
 fn align(section: &str, out: &mut String, host: &mut dyn Host) -> Result<()> {
     let mut lines: Vec<Vec<&str>> = section
         .split('\n')

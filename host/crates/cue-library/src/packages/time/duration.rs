@@ -28,6 +28,8 @@ pub fn parse(text: &str) -> Result<i64> {
     if rest.is_empty() {
         return Err(invalid());
     }
+
+    // Add up terms such as `1.5h`: a number with an optional fraction, and a unit.
     let mut total = 0_u64;
     while !rest.is_empty() {
         let (whole, after) = digits(rest);
@@ -44,6 +46,7 @@ pub fn parse(text: &str) -> Result<i64> {
                 "time: missing unit in duration {text:?}"
             )));
         }
+
         let size = UNITS
             .iter()
             .find(|(name, _)| *name == unit)
@@ -51,6 +54,7 @@ pub fn parse(text: &str) -> Result<i64> {
         let size = size.ok_or_else(|| {
             Failure::eval(format!("time: unknown unit {unit:?} in duration {text:?}"))
         })?;
+
         let whole: u64 = if whole.is_empty() {
             0
         } else {
@@ -66,6 +70,7 @@ pub fn parse(text: &str) -> Result<i64> {
             .ok_or_else(invalid)?;
         rest = after.get(unit.len()..).unwrap_or("");
     }
+
     if negative {
         Ok(0_i64.wrapping_sub_unsigned(total))
     } else {
@@ -98,6 +103,7 @@ fn fraction_nanoseconds(fraction: &str, unit: u64) -> u64 {
     (value as f64 * (unit as f64 / scale)) as u64
 }
 
+/// Formats nanoseconds like Go's `Duration.String`, such as `1h15m30.918s` or `20ms`.
 pub(super) fn format(nanoseconds: i64) -> String {
     let magnitude = nanoseconds.unsigned_abs();
     let sign = if nanoseconds < 0 { "-" } else { "" };

@@ -44,6 +44,7 @@ pub(super) fn execute(
     ended.map(|()| state.out)
 }
 
+/// A running template. Its methods take `dot`, the value that `.` currently stands for.
 struct State<'d> {
     templates: &'d Templates,
     out: String,
@@ -54,6 +55,7 @@ struct State<'d> {
 }
 
 impl<'d> State<'d> {
+    /// Executes the template `name`, with `dot` as both `.` and `$`.
     fn call(&mut self, name: &str, dot: MaybeValue<'d>) -> Result<()> {
         let nodes = self
             .templates
@@ -73,6 +75,7 @@ impl<'d> State<'d> {
         Ok(())
     }
 
+    /// Executes nodes in order, until one of them breaks or continues a loop.
     fn nodes(&mut self, nodes: &'d [Node], dot: &MaybeValue<'d>) -> Result<Flow> {
         for node in nodes {
             self.step()?;
@@ -131,6 +134,7 @@ impl<'d> State<'d> {
         Ok(Flow::Next)
     }
 
+    /// Executes an `if`, or a `with`, whose body gets the pipeline's value as its dot.
     fn choose(
         &mut self,
         pipeline: &'d Pipeline,
@@ -152,6 +156,7 @@ impl<'d> State<'d> {
         Ok(flow)
     }
 
+    /// Executes `body` for each element of the pipeline's value, or `otherwise` if there is none.
     fn range(
         &mut self,
         pipeline: &'d Pipeline,
@@ -180,6 +185,7 @@ impl<'d> State<'d> {
                 break;
             }
         }
+
         let flow = if ran {
             Flow::Next
         } else {
@@ -209,6 +215,8 @@ impl<'d> State<'d> {
         Ok(())
     }
 
+    /// Evaluates commands in order, passing each result to the next, and stores the final value in
+    /// the pipeline's variables.
     fn pipeline(&mut self, pipeline: &'d Pipeline, dot: &MaybeValue<'d>) -> Result<MaybeValue<'d>> {
         let mut value: Option<MaybeValue<'d>> = None;
         for command in &pipeline.commands {
@@ -227,6 +235,7 @@ impl<'d> State<'d> {
         Ok(value)
     }
 
+    /// Evaluates one stage of a pipeline. `piped` is the result of the previous stage, if any.
     fn command(
         &mut self,
         operands: &'d [Operand],
@@ -269,6 +278,7 @@ impl<'d> State<'d> {
         }
     }
 
+    /// Calls a predefined function. The previous stage's result, `piped`, is the final argument.
     fn function(
         &mut self,
         name: &str,
@@ -279,6 +289,7 @@ impl<'d> State<'d> {
         if name == "and" || name == "or" {
             return self.short_circuit(name == "or", operands, dot, last);
         }
+
         let mut arguments = Vec::new();
         let literals: Vec<bool> = operands
             .iter()
@@ -291,6 +302,7 @@ impl<'d> State<'d> {
         }
         arguments.extend(last.map(|last| last.unwrap_or(Cow::Owned(Value::Null))));
         let arguments: Vec<&Value> = arguments.iter().map(|argument| &**argument).collect();
+
         let result = builtin(name, &arguments, &literals, self.budget)?;
         if let Value::String(text) = &result
             && text.len() > self.budget
@@ -300,6 +312,8 @@ impl<'d> State<'d> {
         Ok(Some(Cow::Owned(result)))
     }
 
+    /// Evaluates `or`, or else `and`: returns the first argument that decides the result, or the
+    /// last.
     fn short_circuit(
         &mut self,
         or: bool,
@@ -352,15 +366,18 @@ pub(super) fn fields<'d>(value: MaybeValue<'d>, names: &[String]) -> Result<Mayb
     Ok(value)
 }
 
+/// The index or key of an iteration, if it has one, and its value.
 type Element<'d> = (Option<Value>, MaybeValue<'d>);
 
 /// The items of a `range`: list elements or bytes with their indexes, fields sorted by name, or
-/// `0..n` for an integer.
+/// `0..n` for an integer. `pairs` means that the loop declares two variables, which an integer does
+/// not allow.
 pub(super) fn elements(
     value: MaybeValue<'_>,
     pairs: bool,
 ) -> Result<Box<dyn Iterator<Item = Element<'_>> + '_>> {
     let index = |at: usize| Some(Value::integer(at as i64));
+
     Ok(match value {
         None => Box::new(std::iter::empty()),
         Some(Cow::Borrowed(Value::List(elements))) => Box::new(

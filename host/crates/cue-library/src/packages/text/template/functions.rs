@@ -30,6 +30,8 @@ pub(super) fn is_true(value: &MaybeValue<'_>) -> bool {
     }
 }
 
+/// Calls the predefined function `name`. For `printf`, `literals` tells which arguments after the
+/// format were written as constants, and `budget` limits the output in bytes.
 pub(super) fn builtin(
     name: &str,
     arguments: &[&Value],
@@ -84,6 +86,7 @@ fn length(value: &Value) -> Result<Value> {
     Ok(Value::integer(length as i64))
 }
 
+/// Converts an index argument, which must be an integer from 0 to `limit` inclusive.
 fn position(index: &Value, limit: usize) -> Result<usize> {
     let at = match index {
         Value::Number(number) if number.is_integer() => {
@@ -95,6 +98,7 @@ fn position(index: &Value, limit: usize) -> Result<usize> {
         .ok_or_else(|| error("index out of range"))
 }
 
+/// One step of `index`: a list's element, a byte, or a field, which is null if missing.
 fn item(value: &Value, index: &Value) -> Result<Value> {
     let out_of_range = || error("index out of range");
     match (value, index) {
@@ -120,6 +124,7 @@ fn item(value: &Value, index: &Value) -> Result<Value> {
     }
 }
 
+/// `slice value start end capacity`, where the indexes are optional and must not decrease.
 fn slice(value: &Value, indexes: &[&Value]) -> Result<Value> {
     let length = match value {
         Value::String(text) if indexes.len() < 3 => text.len(),
@@ -132,6 +137,7 @@ fn slice(value: &Value, indexes: &[&Value]) -> Result<Value> {
             )));
         }
     };
+
     let mut bounds = vec![0, length];
     for (at, index) in indexes.iter().enumerate() {
         let position = position(index, length)?;
@@ -143,6 +149,7 @@ fn slice(value: &Value, indexes: &[&Value]) -> Result<Value> {
     if indexes.len() > 3 || !bounds.is_sorted() {
         return Err(error("invalid slice index"));
     }
+
     let range = match bounds.as_slice() {
         [start, end, ..] => *start..*end,
         _ => 0..length,

@@ -37,6 +37,7 @@ pub(super) enum Token<'t> {
 
 const SPACE: [char; 4] = [' ', '\t', '\r', '\n'];
 
+/// Splits a template into tokens. Drops comments, and the whitespace next to trim markers.
 pub(super) fn lex(text: &str) -> Result<Vec<Token<'_>>> {
     let mut tokens = Vec::new();
     let mut rest = text;
@@ -130,6 +131,7 @@ fn token(first: char, rest: &str) -> Result<(Token<'_>, usize)> {
         tail.get(..tail.find(|c| !is_name(c)).unwrap_or(tail.len()))
             .unwrap_or("")
     };
+
     Ok(match first {
         c if SPACE.contains(&c) => {
             // Leave the last space for the trim marker ` -}}`.
@@ -196,6 +198,8 @@ fn terminated(rest: &str, length: usize) -> Result<()> {
     }
 }
 
+/// The quoted literal at the start of `rest`, with its marks. `escapes` is false for a raw string,
+/// which may span lines.
 fn quoted(rest: &str, mark: char, escapes: bool) -> Result<&str> {
     let mut escaped = false;
     for (at, c) in rest.char_indices().skip(1) {

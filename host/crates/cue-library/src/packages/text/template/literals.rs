@@ -45,6 +45,7 @@ pub(super) fn number(text: &str) -> Result<Number> {
     }
 }
 
+/// Decodes a Go character literal such as `'a'` to its code point.
 pub(super) fn character(text: &str) -> Result<Value> {
     let inner = text
         .strip_prefix('\'')
@@ -74,6 +75,7 @@ pub(super) fn unquote(text: &str) -> Result<String> {
     )
 }
 
+/// Decodes Go's escapes in the contents of a literal that was quoted with `mark`.
 fn unescape(text: &str, mark: char) -> Result<String> {
     let invalid = || error("invalid escape in a string");
     let mut out = Vec::new();
@@ -83,7 +85,10 @@ fn unescape(text: &str, mark: char) -> Result<String> {
             out.extend_from_slice(c.encode_utf8(&mut [0; 4]).as_bytes());
             continue;
         }
+
         let escape = characters.next().ok_or_else(invalid)?;
+
+        // Numeric escapes have `count` more digits. In an octal one, `escape` is the first digit.
         let (count, radix) = match escape {
             'x' => (2, 16),
             'u' => (4, 16),
@@ -112,6 +117,7 @@ fn unescape(text: &str, mark: char) -> Result<String> {
             }
             continue;
         }
+
         out.push(match escape {
             'a' => 7,
             'b' => 8,

@@ -74,6 +74,7 @@ impl<'t> Parser<'t> {
         while self.take(&Token::Space) {}
     }
 
+    /// Consumes the `}}` that ends the action `what`.
     fn close(&mut self, what: &str) -> Result<()> {
         self.spaces();
         if self.take(&Token::Close) {
@@ -112,6 +113,8 @@ impl<'t> Parser<'t> {
         Ok((nodes, end))
     }
 
+    /// Parses an action after its `{{`, and appends its node, if any. Returns `Some` for an `end`
+    /// or `else`, which ends the current list of nodes.
     fn action(&mut self, top: bool, nodes: &mut Vec<Node>) -> Result<Option<End>> {
         self.spaces();
         let Some(Token::Word(word)) = self.peek().cloned() else {
@@ -188,6 +191,7 @@ impl<'t> Parser<'t> {
         })
     }
 
+    /// Parses the `if` or `with` after an `else`, as a nested action.
     fn chained(&mut self, word: &str) -> Result<Node> {
         self.at += 1;
         self.depth += 1;
@@ -209,6 +213,7 @@ impl<'t> Parser<'t> {
         }
     }
 
+    /// Parses a template's body up to its `{{end}}`, in a fresh scope, and stores it under `name`.
     fn define(&mut self, name: String) -> Result<()> {
         let variables = std::mem::replace(&mut self.variables, vec![String::new()]);
         let ranges = std::mem::take(&mut self.ranges);
@@ -226,6 +231,7 @@ impl<'t> Parser<'t> {
         Ok(())
     }
 
+    /// Parses a `template` action, or a `block`, which also defines the template that it calls.
     fn template(&mut self, word: &str) -> Result<Node> {
         let name = self.name("template clause")?;
         self.spaces();
@@ -239,6 +245,7 @@ impl<'t> Parser<'t> {
         Ok(Node::Template(name, Some(pipeline)))
     }
 
+    /// Parses a pipeline through the token `end`. `context` names the action, for errors.
     fn pipeline(&mut self, context: &str, end: &Token<'_>) -> Result<Pipeline> {
         let mut pipeline = Pipeline::default();
         self.declarations(context, &mut pipeline)?;
@@ -267,7 +274,8 @@ impl<'t> Parser<'t> {
         }
     }
 
-    /// `$x :=`, `$x =`, and in a range `$i, $x :=`.
+    /// Parses the variables that start a pipeline, if any: `$x :=`, `$x =`, or in a range `$i, $x
+    /// :=`.
     fn declarations(&mut self, context: &str, pipeline: &mut Pipeline) -> Result<()> {
         loop {
             self.spaces();
@@ -296,6 +304,7 @@ impl<'t> Parser<'t> {
         }
     }
 
+    /// Parses the operands of one stage of a pipeline, and the `|` after them, if any.
     fn command(&mut self) -> Result<Vec<Operand>> {
         let mut operands = Vec::new();
         loop {
@@ -322,6 +331,7 @@ impl<'t> Parser<'t> {
         }
     }
 
+    /// Parses an operand with its chain of fields. Consumes nothing if no operand is next.
     fn operand(&mut self) -> Result<Option<Operand>> {
         let start = self.at;
         let operand = match self.next() {
@@ -359,6 +369,7 @@ impl<'t> Parser<'t> {
                 return Ok(None);
             }
         };
+
         let mut fields = Vec::new();
         while let Some(Token::Field(name)) = self.peek() {
             fields.push((*name).to_owned());

@@ -91,6 +91,7 @@ pub(super) fn sprintf(
         reordered: false,
         budget,
     };
+
     while let Some(c) = format.rest.next() {
         if c == '%' {
             format.verb(&mut out)?
@@ -101,6 +102,8 @@ pub(super) fn sprintf(
             return Err(Failure::Limit("the template writes too much".to_owned()));
         }
     }
+
+    // Go reports unused arguments, unless a verb chose its argument by index.
     if !format.reordered && format.next < values.len() {
         let extra = values
             .iter()
@@ -125,6 +128,7 @@ pub(super) fn sprintf(
 }
 
 impl Printf<'_> {
+    /// Parses one verb after its `%`, and writes the corresponding argument or Go's error marker.
     fn verb(&mut self, out: &mut String) -> Result<()> {
         let mut verb = Verb::default();
         while let Some(flag) = self.rest.next_if(|c| "+-# 0".contains(*c)) {
@@ -136,6 +140,7 @@ impl Printf<'_> {
                 _ => verb.zero = true,
             }
         }
+
         let mut valid = self.index();
         verb.width = self.number(out, "%!(BADWIDTH)", &mut verb.minus)?;
         if self.rest.next_if_eq(&'.').is_some() {
@@ -144,6 +149,7 @@ impl Printf<'_> {
         }
         valid &= self.index();
         verb.zero &= !verb.minus;
+
         let Some(letter) = self.rest.next() else {
             out.push_str("%!(NOVERB)");
             return Ok(());
@@ -155,6 +161,7 @@ impl Printf<'_> {
             out.push('%');
             return Ok(());
         }
+
         match self.values.get(self.next) {
             _ if !valid => out.push_str(&format!("%!{letter}(BADINDEX)")),
             None => out.push_str(&format!("%!{letter}(MISSING)")),
@@ -189,7 +196,8 @@ impl Printf<'_> {
         false
     }
 
-    /// A width or precision: digits, or `*` for the next value.
+    /// Parses a width or precision: digits, or `*` for the next argument. Writes the marker `bad`
+    /// if that argument is unusable, and sets `negative` if it is below zero.
     fn number(
         &mut self,
         out: &mut String,
@@ -224,6 +232,7 @@ impl Printf<'_> {
     }
 }
 
+/// The Go type of a value. `literal` means that the value is a constant in the template.
 fn type_name(value: &Value, literal: bool) -> &'static str {
     match value {
         Value::Number(Number::Int(_)) if literal => "int",
@@ -239,6 +248,7 @@ fn type_name(value: &Value, literal: bool) -> &'static str {
     }
 }
 
+/// Writes a value as Go formats it for `verb`.
 fn show(out: &mut String, value: &Value, verb: &Verb) {
     match (value, verb.letter) {
         (value, 'T') => pad(
@@ -273,6 +283,7 @@ fn show(out: &mut String, value: &Value, verb: &Verb) {
     }
 }
 
+/// Writes Go's marker for a verb that does not suit the value, such as `%!d(string=a)`.
 fn bad_verb(out: &mut String, value: &Value, verb: &Verb) {
     if *value == Value::Null {
         out.push_str(&format!("%!{}(<nil>)", verb.letter));
@@ -294,6 +305,7 @@ fn bad_verb(out: &mut String, value: &Value, verb: &Verb) {
     out.push(')');
 }
 
+/// Writes `[a b]`, or for `%#v` Go syntax with the type `name`.
 fn show_list(out: &mut String, elements: &[Value], verb: &Verb, name: &str) {
     let syntax = verb.sharp && verb.letter == 'v';
     out.push_str(if syntax { name } else { "" });
@@ -311,6 +323,7 @@ fn show_list(out: &mut String, elements: &[Value], verb: &Verb, name: &str) {
     out.push(if syntax { '}' } else { ']' });
 }
 
+/// Writes `map[a:1 b:2]` sorted by key, or Go syntax for `%#v`.
 fn show_map(out: &mut String, fields: &[(std::sync::Arc<str>, Value)], verb: &Verb) {
     let syntax = verb.sharp && verb.letter == 'v';
     let mut fields: Vec<_> = fields.iter().collect();
@@ -382,6 +395,7 @@ fn sign(negative: bool, verb: &Verb) -> &'static str {
     }
 }
 
+/// Writes an integer in the verb's base. `value` is the same number, for [`bad_verb`].
 fn show_integer(out: &mut String, integer: &BigInt, verb: &Verb, value: &Value) {
     let (radix, prefix) = match verb.letter {
         'v' | 'd' => (10, ""),
@@ -431,6 +445,7 @@ fn show_character(out: &mut String, integer: &BigInt, verb: &Verb) {
     );
 }
 
+/// Writes a float. `value` is the same number, for [`bad_verb`].
 fn show_float(out: &mut String, number: &Number, verb: &Verb, value: &Value) {
     let float = number.to_f64();
     if !float.is_finite()
@@ -464,6 +479,7 @@ fn show_float(out: &mut String, number: &Number, verb: &Verb, value: &Value) {
     );
 }
 
+/// Writes text plain, quoted or in hexadecimal. `value` is the original, for [`bad_verb`].
 fn show_text(out: &mut String, text: &str, verb: &Verb, value: &Value) {
     let cut = |text: &str| match verb.precision {
         Some(precision) => text.chars().take(precision).collect(),
