@@ -27,7 +27,7 @@ pub fn round(decimal: &BigDecimal) -> BigDecimal {
 }
 
 /// The exponent of the first digit: 1 for `12.3`.
-fn adjusted(decimal: &BigDecimal) -> i64 {
+fn leading_exponent(decimal: &BigDecimal) -> i64 {
     let (_, scale) = decimal.as_bigint_and_exponent();
     i64::try_from(decimal.digits())
         .unwrap_or(i64::MAX)
@@ -38,7 +38,7 @@ fn adjusted(decimal: &BigDecimal) -> i64 {
 /// The approximate bit length of the integer part.
 pub fn integer_bits(decimal: &BigDecimal) -> u64 {
     // A digit takes less than 3.33 bits.
-    u64::try_from(adjusted(decimal))
+    u64::try_from(leading_exponent(decimal))
         .unwrap_or(0)
         .saturating_add(1)
         .saturating_mul(10)
@@ -47,7 +47,7 @@ pub fn integer_bits(decimal: &BigDecimal) -> u64 {
 
 /// The approximate base-10 exponent of `a / b`.
 pub fn quotient_digits(a: &BigDecimal, b: &BigDecimal) -> i64 {
-    adjusted(a).saturating_sub(adjusted(b))
+    leading_exponent(a).saturating_sub(leading_exponent(b))
 }
 
 /// A lower bound on `|a / b|` rounded up, within a factor of 100. Saturates at `usize::MAX`.
@@ -78,7 +78,7 @@ pub(super) fn compare_decimals(a: &BigDecimal, b: &BigDecimal) -> Option<Orderin
     if a_sign != b_sign || a_sign == 0 {
         return Some(a_sign.cmp(&b_sign));
     }
-    let by_size = adjusted(a).cmp(&adjusted(b));
+    let by_size = leading_exponent(a).cmp(&leading_exponent(b));
     if by_size != Ordering::Equal {
         return Some(if a_sign < 0 {
             by_size.reverse()
@@ -103,7 +103,11 @@ pub(super) fn add_decimals(a: BigDecimal, b: BigDecimal) -> BigDecimal {
     if quotient_digits(&a, &b).abs() <= 200 {
         return a + b;
     }
-    if adjusted(&a) > adjusted(&b) { a } else { b }
+    if leading_exponent(&a) > leading_exponent(&b) {
+        a
+    } else {
+        b
+    }
 }
 
 /// Multiplies and keeps all decimal places: `1.0 * 1.50` is `1.500`.
@@ -125,21 +129,21 @@ pub(super) fn divide_decimals(a: &BigDecimal, b: &BigDecimal) -> Option<BigDecim
     }
 
     // Scale the dividend so that integer division gives two more digits than the precision.
-    let (ia, sa) = a.as_bigint_and_exponent();
-    let (ib, sb) = b.as_bigint_and_exponent();
-    let want = i64::try_from(PRECISION).ok()? + 2;
+    let (a_digits, a_scale) = a.as_bigint_and_exponent();
+    let (b_digits, b_scale) = b.as_bigint_and_exponent();
+    let wanted_digits = i64::try_from(PRECISION).ok()? + 2;
     let digits = |d: &BigDecimal| i64::try_from(d.digits()).unwrap_or(0);
-    let shift = (want + digits(b) - digits(a)).max(0);
-    let scaled = ia * BigInt::from(10).pow(u32::try_from(shift).ok()?);
-    let quotient = &scaled / &ib;
-    let exact = (&quotient * &ib) == scaled;
-    let scale = sa.checked_sub(sb)?.checked_add(shift)?;
+    let shift = (wanted_digits + digits(b) - digits(a)).max(0);
+    let scaled = a_digits * BigInt::from(10).pow(u32::try_from(shift).ok()?);
+    let quotient = &scaled / &b_digits;
+    let exact = (&quotient * &b_digits) == scaled;
+    let scale = a_scale.checked_sub(b_scale)?.checked_add(shift)?;
 
     // Append a sticky digit to an inexact quotient so that it rounds correctly.
     let result = if exact {
         BigDecimal::new(quotient, scale)
     } else {
-        let sign = if (scaled.is_negative()) != (ib.is_negative()) {
+        let sign = if (scaled.is_negative()) != (b_digits.is_negative()) {
             -1
         } else {
             1
@@ -162,7 +166,7 @@ fn reduce(decimal: &BigDecimal) -> BigDecimal {
         scale -= 1;
     }
     let has_room =
-        adjusted(decimal).saturating_add(2) <= i64::try_from(PRECISION).unwrap_or(i64::MAX);
+        leading_exponent(decimal).saturating_add(2) <= i64::try_from(PRECISION).unwrap_or(i64::MAX);
     if scale <= 0 && has_room {
         BigDecimal::new(digits * ten, scale + 1)
     } else {

@@ -58,9 +58,9 @@ impl<'t> CsvReader<'t> {
         let mut row = Vec::new();
         loop {
             row.push(if self.take('"') {
-                self.quoted()?
+                self.quoted_field()?
             } else {
-                self.bare()?
+                self.unquoted_field()?
             });
             if !self.take(',') {
                 self.take('\n');
@@ -70,7 +70,7 @@ impl<'t> CsvReader<'t> {
     }
 
     /// Reads an unquoted field, up to the next comma or line break.
-    fn bare(&mut self) -> Result<Value, DecodeError> {
+    fn unquoted_field(&mut self) -> Result<Value, DecodeError> {
         let rest = self.rest();
         let field = rest
             .get(..rest.find([',', '\n']).unwrap_or(rest.len()))
@@ -87,7 +87,7 @@ impl<'t> CsvReader<'t> {
     }
 
     /// Reads a quoted field whose opening quotation mark has already been consumed.
-    fn quoted(&mut self) -> Result<Value, DecodeError> {
+    fn quoted_field(&mut self) -> Result<Value, DecodeError> {
         let mut out = String::new();
         loop {
             let rest = self.rest();

@@ -73,15 +73,19 @@ pub(super) fn decode_located(
     format: Format,
     bytes: &[u8],
 ) -> Result<Vec<(Value, Locations)>, DecodeError> {
-    let nowhere = |value| (value, Locations::default());
+    let without_locations = |value| (value, Locations::default());
     match format {
-        Format::Binary => return Ok(vec![nowhere(Value::Bytes(bytes.into()))]),
+        Format::Binary => return Ok(vec![without_locations(Value::Bytes(bytes.into()))]),
         Format::Text => {
-            return Ok(vec![nowhere(Value::string(
+            return Ok(vec![without_locations(Value::string(
                 String::from_utf8_lossy(bytes).into_owned(),
             ))]);
         }
-        Format::Csv => return Ok(vec![nowhere(csv::decode(&String::from_utf8_lossy(bytes))?)]),
+        Format::Csv => {
+            return Ok(vec![without_locations(csv::decode(
+                &String::from_utf8_lossy(bytes),
+            )?)]);
+        }
         _ => {}
     }
 
@@ -93,8 +97,11 @@ pub(super) fn decode_located(
     })?;
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     match format {
-        Format::Json => Ok(vec![nowhere(json::decode(text)?)]),
-        Format::JsonLines => Ok(json::stream(text)?.into_iter().map(nowhere).collect()),
+        Format::Json => Ok(vec![without_locations(json::decode(text)?)]),
+        Format::JsonLines => Ok(json::stream(text)?
+            .into_iter()
+            .map(without_locations)
+            .collect()),
         Format::Toml => Ok(vec![toml::decode(text)?]),
         _ => yaml::decode(text, yaml::Dialect::Cue),
     }

@@ -220,7 +220,7 @@ impl<'t> JsonReader<'t> {
     }
 
     /// Skips a run of digits, and returns whether there was at least one.
-    fn digits(&mut self) -> bool {
+    fn skip_digits(&mut self) -> bool {
         let start = self.at;
         while matches!(self.peek(), Some(b'0'..=b'9')) {
             self.at += 1;
@@ -231,14 +231,14 @@ impl<'t> JsonReader<'t> {
     fn number(&mut self) -> Result<Value, DecodeError> {
         let start = self.at;
         self.take(b'-');
-        let mut valid = self.take(b'0') || self.digits();
+        let mut valid = self.take(b'0') || self.skip_digits();
         if self.take(b'.') {
-            valid &= self.digits();
+            valid &= self.skip_digits();
         }
         if matches!(self.peek(), Some(b'e' | b'E')) {
             self.at += 1;
             let _sign = self.take(b'+') || self.take(b'-');
-            valid &= self.digits();
+            valid &= self.skip_digits();
         }
         if !valid || matches!(self.peek(), Some(b'0'..=b'9')) {
             return Err(self.error("invalid JSON number"));
@@ -257,7 +257,7 @@ impl<'t> JsonReader<'t> {
     fn string(&mut self) -> Result<String, DecodeError> {
         self.at += 1;
         let mut out = String::new();
-        let mut lone = None;
+        let mut surrogate_error = None;
         loop {
             let rest = self.rest();
             let plain = rest.find(|c: char| c == '"' || c == '\\' || u32::from(c) < 0x20);
@@ -267,7 +267,7 @@ impl<'t> JsonReader<'t> {
             match self.peek() {
                 Some(b'"') => {
                     self.at += 1;
-                    return match lone {
+                    return match surrogate_error {
                         Some(error) => Err(error),
                         None => Ok(out),
                     };
@@ -275,7 +275,10 @@ impl<'t> JsonReader<'t> {
                 Some(b'\\') => match self.escape()? {
                     Some(c) => out.push(c),
                     None if self.allows_lone_surrogates => {}
-                    None => lone = lone.or_else(|| Some(self.error(LONE_SURROGATE))),
+                    None => {
+                        surrogate_error =
+                            surrogate_error.or_else(|| Some(self.error(LONE_SURROGATE)))
+                    }
                 },
                 _ => {
                     return Err(

@@ -33,7 +33,7 @@ pub(super) fn read(text: &str, style: ScalarStyle, tag: Option<&str>) -> Result<
         None if text == "<<" => "merge",
         // A malformed YAML 1.1 octal such as `089` is a string, although it would parse as a float.
         None => match resolve(text) {
-            "float" if is_any_octal(text) => "str",
+            "float" if looks_octal(text) => "str",
             kind => kind,
         },
     };
@@ -163,16 +163,17 @@ pub(super) fn is_float(plain: &str) -> bool {
     };
     let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
     let digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
-    let some = !whole.is_empty() || !fraction.is_empty();
+    let has_digits = !whole.is_empty() || !fraction.is_empty();
     let exponent = exponent.is_none_or(|exponent| !exponent.is_empty() && digits(exponent));
-    some && digits(whole)
+    has_digits
+        && digits(whole)
         && digits(fraction)
         && exponent
         && plain.parse::<f64>().is_ok_and(f64::is_finite)
 }
 
 /// Whether `text` looks like a YAML 1.1 octal number, even if it has the digits 8 or 9.
-fn is_any_octal(text: &str) -> bool {
+fn looks_octal(text: &str) -> bool {
     let digits = text.strip_prefix(['+', '-']).unwrap_or(text);
     digits.len() > 1
         && digits.starts_with('0')

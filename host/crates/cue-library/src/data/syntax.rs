@@ -67,7 +67,7 @@ impl SyntaxBuilder {
         let open = Place::default();
         let close = Place::default();
         let mut parts = locations.parts.iter();
-        let mut next = || {
+        let mut next_entry = || {
             parts.next().map_or((span, locations), |part| {
                 (self.span(&part.label), &part.locations)
             })
@@ -77,7 +77,7 @@ impl SyntaxBuilder {
             Value::List(elements) => {
                 let elements = elements
                     .iter()
-                    .map(|element| self.expression(element, next().1))
+                    .map(|element| self.expression(element, next_entry().1))
                     .collect();
                 Expression::List(Box::new(List {
                     span,
@@ -90,7 +90,7 @@ impl SyntaxBuilder {
             }
             Value::Struct(fields) => {
                 let field = |(name, value): &(std::sync::Arc<str>, Value)| {
-                    let (label, locations) = next();
+                    let (label, locations) = next_entry();
                     Declaration::Field(Box::new(self.field(name, label, value, locations)))
                 };
                 let declarations = fields.iter().map(field).collect();
@@ -159,7 +159,7 @@ impl SyntaxBuilder {
             _ => LiteralKind::String,
         };
 
-        let written = |text: &str| {
+        let literal_expression = |text: &str| {
             let text = text.to_owned();
             let space = Space::Unset;
             let comments = Comments::default();
@@ -175,7 +175,7 @@ impl SyntaxBuilder {
         match text.strip_prefix('-') {
             Some(positive) if matches!(value, Value::Number(_)) => {
                 let place = Place::default();
-                let operand = written(positive);
+                let operand = literal_expression(positive);
                 let comments = Comments::default();
                 Expression::Unary(Box::new(Unary {
                     span,
@@ -185,7 +185,7 @@ impl SyntaxBuilder {
                     comments,
                 }))
             }
-            _ => written(&text),
+            _ => literal_expression(&text),
         }
     }
 }

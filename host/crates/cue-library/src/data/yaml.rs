@@ -52,9 +52,9 @@ pub(super) fn decode(text: &str, dialect: Dialect) -> Result<Vec<(Value, Locatio
         flow_nesting_limit: 4 * MAXIMUM_DEPTH,
         block_nesting_limit: 4 * MAXIMUM_DEPTH,
     };
-    let mut builder = Builder {
+    let mut builder = DocumentBuilder {
         dialect,
-        ..Builder::default()
+        ..DocumentBuilder::default()
     };
     for event in Parser::new_from_str_with_options(text, options) {
         let (event, span) =
@@ -112,7 +112,7 @@ enum Key {
 
 /// Assembles documents from the parser's events.
 #[derive(Default)]
-struct Builder {
+struct DocumentBuilder {
     dialect: Dialect,
     documents: Vec<(Value, Locations)>,
     stack: Vec<Collection>,
@@ -121,7 +121,7 @@ struct Builder {
     anchor_nodes: usize,
 }
 
-impl Builder {
+impl DocumentBuilder {
     /// Handles one parser event: opens or closes a collection, or adds a scalar or an alias's
     /// value.
     fn event(&mut self, event: Event<'_>, span: Span) -> Result<(), DecodeError> {
@@ -145,25 +145,25 @@ impl Builder {
                 )
             }
             Event::SequenceEnd { .. } | Event::MappingEnd { .. } => {
-                let Some(frame) = self.stack.pop() else {
+                let Some(collection) = self.stack.pop() else {
                     return Ok(());
                 };
-                let value = match frame.content {
+                let value = match collection.content {
                     Content::List(elements) => Value::List(elements),
                     Content::Map { fields, .. } => Value::Struct(fields),
                 };
                 let locations = Locations {
-                    at: frame.start..offset(&span.end),
-                    parts: frame.parts,
+                    at: collection.start..offset(&span.end),
+                    parts: collection.parts,
                 };
                 self.complete(
-                    frame.anchor,
+                    collection.anchor,
                     ParsedNode {
                         value,
                         locations,
                         label: None,
                         merge: false,
-                        nodes: frame.nodes + 1,
+                        nodes: collection.nodes + 1,
                     },
                     &at,
                 )
@@ -199,33 +199,33 @@ impl Builder {
                     at: offset(&at)..offset(&span.end),
                     parts: Vec::new(),
                 };
-                let built = ParsedNode {
+                let node = ParsedNode {
                     value,
                     locations,
                     label: scalar.label,
                     merge: scalar.merge,
                     nodes: 1 + text.len() / NODE_BYTES,
                 };
-                self.complete(anchor, built, &at)
+                self.complete(anchor, node, &at)
             }
             Event::Alias {
                 anchor_id: anchor, ..
             } => {
-                let Some(built) = self.anchors.get(&anchor) else {
+                let Some(node) = self.anchors.get(&anchor) else {
                     return Err(error_at(
                         "the value of the anchor contains the alias itself",
                         &at,
                     ));
                 };
-                self.alias_nodes = self.alias_nodes.saturating_add(built.nodes);
+                self.alias_nodes = self.alias_nodes.saturating_add(node.nodes);
                 if self.alias_nodes > MAXIMUM_ALIAS_NODES {
                     let message =
                         format!("aliases expand to more than {MAXIMUM_ALIAS_NODES} nodes");
                     return Err(error_at(message, &at));
                 }
 
-                let built = built.clone();
-                self.complete(0, built, &at)
+                let node = node.clone();
+                self.complete(0, node, &at)
             }
             _ => Ok(()),
         }
@@ -268,53 +268,53 @@ impl Builder {
     fn complete(
         &mut self,
         anchor: usize,
-        built: ParsedNode,
+        node: ParsedNode,
         at: &Marker,
     ) -> Result<(), DecodeError> {
         if anchor != 0 {
-            self.anchor_nodes = self.anchor_nodes.saturating_add(built.nodes);
+            self.anchor_nodes = self.anchor_nodes.saturating_add(node.nodes);
             if self.anchor_nodes > MAXIMUM_ANCHOR_NODES {
                 return Err(error_at(
                     format!("anchors name more than {MAXIMUM_ANCHOR_NODES} nodes"),
                     at,
                 ));
             }
-            self.anchors.insert(anchor, built.clone());
+            self.anchors.insert(anchor, node.clone());
         }
 
-        let Some(frame) = self.stack.last_mut() else {
-            self.documents.push((built.value, built.locations));
+        let Some(collection) = self.stack.last_mut() else {
+            self.documents.push((node.value, node.locations));
             return Ok(());
         };
-        frame.nodes += built.nodes;
-        let parts = &mut frame.parts;
+        collection.nodes += node.nodes;
+        let parts = &mut collection.parts;
 
         // In a mapping, nodes alternate between a key and the value for that key.
-        match &mut frame.content {
+        match &mut collection.content {
             Content::List(elements) => {
-                elements.push(built.value);
+                elements.push(node.value);
                 parts.push(EntryLocation {
                     label: 0..0,
-                    locations: built.locations,
+                    locations: node.locations,
                 });
             }
             Content::Map { fields, key, index } => match key.take() {
-                None if built.merge => *key = Some((Key::Merge, built.locations.at)),
+                None if node.merge => *key = Some((Key::Merge, node.locations.at)),
                 None => {
-                    let label = built
+                    let label = node
                         .label
                         .ok_or_else(|| error_at("this cannot be the name of a field", at))?;
-                    *key = Some((Key::Label(label), built.locations.at));
+                    *key = Some((Key::Label(label), node.locations.at));
                 }
                 Some((Key::Label(label), place)) => {
                     let part = EntryLocation {
                         label: place,
-                        locations: built.locations,
+                        locations: node.locations,
                     };
                     match index {
-                        Some(index) => replace(fields, parts, index, label, built.value, part),
+                        Some(index) => set_field(fields, parts, index, label, node.value, part),
                         None => {
-                            fields.push((label, built.value));
+                            fields.push((label, node.value));
                             parts.push(part);
                         }
                     }
@@ -329,7 +329,7 @@ impl Builder {
                             .collect()
                     };
                     let index = index.get_or_insert_with(existing);
-                    merge(fields, parts, index, built.value, built.locations)
+                    merge(fields, parts, index, node.value, node.locations)
                         .map_err(|message| error_at(message, at))?;
                 }
             },
@@ -340,7 +340,7 @@ impl Builder {
 
 /// Inserts or overwrites a field of a mapping. `parts` holds the location of each of `fields`, and
 /// `index` maps each name to its position in both.
-fn replace(
+fn set_field(
     fields: &mut Fields,
     parts: &mut Vec<EntryLocation>,
     index: &mut HashMap<Arc<str>, usize>,
@@ -373,7 +373,7 @@ fn merge(
     match value {
         Value::Struct(others) => {
             for ((label, value), part) in others.into_iter().zip(locations.parts) {
-                replace(fields, parts, index, label, value, part);
+                set_field(fields, parts, index, label, value, part);
             }
         }
         Value::List(elements) => {

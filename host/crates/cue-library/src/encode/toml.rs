@@ -52,7 +52,7 @@ fn write(
     out: &mut String,
     value: &Value,
     path: &mut Vec<Arc<str>>,
-    place: Nesting,
+    nesting: Nesting,
 ) -> Result<(), Failure> {
     match value {
         Value::Null => return Err(Failure::eval("toml: encoding null is not supported")),
@@ -63,7 +63,7 @@ fn write(
             let bytes: Vec<String> = bytes.iter().map(u8::to_string).collect();
             out.push_str(&format!("[{}]", bytes.join(", ")));
         }
-        Value::List(elements) if place != Nesting::Inline && is_table(value) => {
+        Value::List(elements) if nesting != Nesting::Inline && is_table(value) => {
             for (at, element) in elements.iter().enumerate() {
                 if at > 0 {
                     out.push('\n');
@@ -80,7 +80,7 @@ fn write(
             }
             out.push(']');
         }
-        Value::Struct(fields) => write_table(out, fields, path, place)?,
+        Value::Struct(fields) => write_table(out, fields, path, nesting)?,
         Value::Partial { .. } | Value::Handle(_) => {
             return Err(Failure::incomplete("a part of the value is not concrete"));
         }
@@ -93,7 +93,7 @@ fn write_table(
     out: &mut String,
     fields: &[(Arc<str>, Value)],
     path: &mut Vec<Arc<str>>,
-    place: Nesting,
+    nesting: Nesting,
 ) -> Result<(), Failure> {
     // TOML has no null, so null fields are omitted.
     let mut fields: Vec<&(Arc<str>, Value)> = fields
@@ -102,7 +102,7 @@ fn write_table(
         .collect();
     fields.sort_by(|(a, _), (b, _)| a.cmp(b));
 
-    if place == Nesting::Inline {
+    if nesting == Nesting::Inline {
         out.push('{');
         for (at, (name, value)) in fields.into_iter().enumerate() {
             out.push_str(if at > 0 { ", " } else { "" });
@@ -113,7 +113,7 @@ fn write_table(
         return Ok(());
     }
 
-    if place == Nesting::Top && !path.is_empty() {
+    if nesting == Nesting::Top && !path.is_empty() {
         out.push_str(&format!("[{}]\n", header(path)));
     }
 

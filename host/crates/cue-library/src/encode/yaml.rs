@@ -16,10 +16,12 @@ const LONGEST_KEY: usize = 128;
 pub fn document(value: &Value) -> Result<String, NotConcrete> {
     let mut out = String::new();
     match value {
-        Value::Struct(fields) if !fields.is_empty() => members(&mut out, fields, 0, true)?,
-        Value::List(elements) if !elements.is_empty() => items(&mut out, elements, 0, true)?,
+        Value::Struct(fields) if !fields.is_empty() => write_mapping(&mut out, fields, 0, true)?,
+        Value::List(elements) if !elements.is_empty() => {
+            write_sequence(&mut out, elements, 0, true)?
+        }
         other => {
-            scalar(&mut out, other, 0)?;
+            write_scalar(&mut out, other, 0)?;
             out.push('\n');
         }
     }
@@ -32,7 +34,7 @@ fn indent(out: &mut String, depth: usize) {
 
 /// Writes a block mapping. `first_indented` is false if the first key continues the current line,
 /// as after `- `.
-fn members(
+fn write_mapping(
     out: &mut String,
     fields: &[(std::sync::Arc<str>, Value)],
     depth: usize,
@@ -43,28 +45,35 @@ fn members(
             indent(out, depth);
         }
         if name.contains('\n') || name.len() > LONGEST_KEY {
-            long_key(out, name, value, depth)?;
+            write_explicit_entry(out, name, value, depth)?;
             continue;
         }
-        line(out, name);
+        write_single_line(out, name);
         out.push(':');
-        nested(out, value, depth)?;
+        write_field_value(out, value, depth)?;
     }
     Ok(())
 }
 
 /// Writes an entry with an explicit key (`? key`), for long or multi-line names.
-fn long_key(out: &mut String, name: &str, value: &Value, depth: usize) -> Result<(), NotConcrete> {
+fn write_explicit_entry(
+    out: &mut String,
+    name: &str,
+    value: &Value,
+    depth: usize,
+) -> Result<(), NotConcrete> {
     out.push_str("? ");
-    string(out, name, depth);
+    write_string(out, name, depth);
     out.push('\n');
     indent(out, depth);
     out.push_str(": ");
     match value {
-        Value::Struct(fields) if !fields.is_empty() => members(out, fields, depth + 1, false),
-        Value::List(elements) if !elements.is_empty() => items(out, elements, depth + 1, false),
+        Value::Struct(fields) if !fields.is_empty() => write_mapping(out, fields, depth + 1, false),
+        Value::List(elements) if !elements.is_empty() => {
+            write_sequence(out, elements, depth + 1, false)
+        }
         other => {
-            scalar(out, other, depth)?;
+            write_scalar(out, other, depth)?;
             out.push('\n');
             Ok(())
         }
@@ -72,19 +81,19 @@ fn long_key(out: &mut String, name: &str, value: &Value, depth: usize) -> Result
 }
 
 /// Writes the value after a key's colon.
-fn nested(out: &mut String, value: &Value, depth: usize) -> Result<(), NotConcrete> {
+fn write_field_value(out: &mut String, value: &Value, depth: usize) -> Result<(), NotConcrete> {
     match value {
         Value::Struct(fields) if !fields.is_empty() => {
             out.push('\n');
-            members(out, fields, depth + 1, true)
+            write_mapping(out, fields, depth + 1, true)
         }
         Value::List(elements) if !elements.is_empty() => {
             out.push('\n');
-            items(out, elements, depth + 1, true)
+            write_sequence(out, elements, depth + 1, true)
         }
         other => {
             out.push(' ');
-            scalar(out, other, depth)?;
+            write_scalar(out, other, depth)?;
             out.push('\n');
             Ok(())
         }
@@ -92,7 +101,7 @@ fn nested(out: &mut String, value: &Value, depth: usize) -> Result<(), NotConcre
 }
 
 /// Writes a block sequence. `first_indented` is false if the first item continues the current line.
-fn items(
+fn write_sequence(
     out: &mut String,
     elements: &[Value],
     depth: usize,
@@ -104,12 +113,14 @@ fn items(
         }
         out.push_str("- ");
         match element {
-            Value::Struct(fields) if !fields.is_empty() => members(out, fields, depth + 1, false)?,
+            Value::Struct(fields) if !fields.is_empty() => {
+                write_mapping(out, fields, depth + 1, false)?
+            }
             Value::List(elements) if !elements.is_empty() => {
-                items(out, elements, depth + 1, false)?
+                write_sequence(out, elements, depth + 1, false)?
             }
             other => {
-                scalar(out, other, depth)?;
+                write_scalar(out, other, depth)?;
                 out.push('\n');
             }
         }
@@ -118,7 +129,7 @@ fn items(
 }
 
 /// Writes a scalar, or an empty list or struct. The caller handles collections that have entries.
-fn scalar(out: &mut String, value: &Value, depth: usize) -> Result<(), NotConcrete> {
+fn write_scalar(out: &mut String, value: &Value, depth: usize) -> Result<(), NotConcrete> {
     match value {
         Value::Null => out.push_str("null"),
         Value::Bool(value) => out.push_str(if *value { "true" } else { "false" }),
@@ -127,11 +138,11 @@ fn scalar(out: &mut String, value: &Value, depth: usize) -> Result<(), NotConcre
             out.push_str(if *negative { "-.inf" } else { "+.inf" })
         }
         Value::Number(number) => out.push_str(&number_text(number)),
-        Value::String(text) => string(out, text, depth),
+        Value::String(text) => write_string(out, text, depth),
         // Bytes that contain a newline use block style, although their base64 is a single line.
         Value::Bytes(bytes) if std::str::from_utf8(bytes).is_ok_and(|text| text.contains('\n')) => {
             out.push_str("!!binary ");
-            block(out, &STANDARD.encode(bytes), depth);
+            write_block(out, &STANDARD.encode(bytes), depth);
         }
         Value::Bytes(bytes) => {
             out.push_str(format!("!!binary {}", STANDARD.encode(bytes)).trim_end())
@@ -154,18 +165,18 @@ fn number_text(number: &Number) -> String {
 }
 
 /// Writes a string, as a literal block if it has several lines that a block can preserve.
-fn string(out: &mut String, text: &str, depth: usize) {
+fn write_string(out: &mut String, text: &str, depth: usize) {
     if text.contains('\n') && fits_block(text) {
-        block(out, text, depth)
+        write_block(out, text, depth)
     } else {
-        line(out, text)
+        write_single_line(out, text)
     }
 }
 
 /// Writes a single-line scalar: plain if possible, else single-quoted, else double-quoted.
-fn line(out: &mut String, text: &str) {
+fn write_single_line(out: &mut String, text: &str) {
     if text.is_empty() || resolves_to_non_string(text) || !text.chars().all(is_printable) {
-        double_quoted(out, text);
+        write_double_quoted(out, text);
     } else if is_plain(text) {
         out.push_str(text);
     } else {
@@ -191,7 +202,7 @@ fn is_printable(c: char) -> bool {
 }
 
 /// Writes a literal block (`|`), with the indicators that preserve leading and trailing whitespace.
-fn block(out: &mut String, text: &str, depth: usize) {
+fn write_block(out: &mut String, text: &str, depth: usize) {
     out.push('|');
     if text.starts_with([' ', '\n']) {
         out.push('2');
@@ -236,11 +247,16 @@ fn is_plain(text: &str) -> bool {
     );
     let second = text.chars().nth(1);
     let dash = matches!(first, '-' | '?' | ':') && second.is_none_or(|c| c == ' ');
-    let documents = text.starts_with("---") || text.starts_with("...");
-    let spaced = text.starts_with(' ') || text.ends_with(' ');
-    let marks = text.contains(": ") || text.ends_with(':') || text.contains(" #");
-    let breaks = text.contains(['\u{2028}', '\u{2029}']);
-    !breaks && !indicator && !dash && !documents && !spaced && !marks
+    let is_document_marker = text.starts_with("---") || text.starts_with("...");
+    let has_outer_space = text.starts_with(' ') || text.ends_with(' ');
+    let has_separator = text.contains(": ") || text.ends_with(':') || text.contains(" #");
+    let has_line_break = text.contains(['\u{2028}', '\u{2029}']);
+    !has_line_break
+        && !indicator
+        && !dash
+        && !is_document_marker
+        && !has_outer_space
+        && !has_separator
 }
 
 /// Whether YAML 1.1 or 1.2 might resolve the unquoted `text` to a type other than string.
@@ -279,7 +295,8 @@ fn is_time(text: &str) -> bool {
 
 /// Whether some parser might read `text` as a timestamp, or as a base-60 or hexadecimal number.
 fn is_like_time(text: &str) -> bool {
-    let sign = |c: char| c.is_ascii_digit() || matches!(c, '-' | '+' | ':' | '.' | ' ' | '\t');
+    let is_time_character =
+        |c: char| c.is_ascii_digit() || matches!(c, '-' | '+' | ':' | '.' | ' ' | '\t');
     if let Some(digits) = text.strip_prefix("0x") {
         return !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_hexdigit());
     }
@@ -287,15 +304,16 @@ fn is_like_time(text: &str) -> bool {
     match text.split_once(['t', 'T']) {
         Some((date, time)) => [date, time]
             .iter()
-            .all(|part| !part.is_empty() && part.chars().all(sign)),
+            .all(|part| !part.is_empty() && part.chars().all(is_time_character)),
         None => {
             let middle = text.get(1..text.len().saturating_sub(1));
-            text.chars().all(sign) && middle.is_some_and(|middle| middle.contains(['-', ':']))
+            text.chars().all(is_time_character)
+                && middle.is_some_and(|middle| middle.contains(['-', ':']))
         }
     }
 }
 
-fn double_quoted(out: &mut String, text: &str) {
+fn write_double_quoted(out: &mut String, text: &str) {
     out.push('"');
     for c in text.chars() {
         match c {

@@ -7,27 +7,47 @@ use super::arguments::{self as args, BYTES, Result, STRING, function};
 use crate::builtin::{Failure, Function, Host, Package};
 use crate::{Kinds, Value};
 
-const R: Kinds = Kinds(Kinds::BYTES.0 | Kinds::STRING.0);
+const BYTES_RESULT: Kinds = Kinds(Kinds::BYTES.0 | Kinds::STRING.0);
 
-fn digest<D: Digest>(a: &[Value], _: &mut dyn Host) -> Result {
+fn digest<D: Digest>(arguments: &[Value], _: &mut dyn Host) -> Result {
     Ok(Value::Bytes(
-        D::digest(args::bytes(a, 0)?).as_slice().into(),
+        D::digest(args::bytes(arguments, 0)?).as_slice().into(),
     ))
 }
 
-const MD5_FUNCTIONS: &[Function] = &[function("Sum", &[BYTES], R, digest::<md5::Md5>)];
-const SHA1_FUNCTIONS: &[Function] = &[function("Sum", &[BYTES], R, digest::<sha1::Sha1>)];
+const MD5_FUNCTIONS: &[Function] = &[function("Sum", &[BYTES], BYTES_RESULT, digest::<md5::Md5>)];
+const SHA1_FUNCTIONS: &[Function] = &[function(
+    "Sum",
+    &[BYTES],
+    BYTES_RESULT,
+    digest::<sha1::Sha1>,
+)];
 const SHA256_FUNCTIONS: &[Function] = &[
-    function("Sum224", &[BYTES], R, digest::<sha2::Sha224>),
-    function("Sum256", &[BYTES], R, digest::<sha2::Sha256>),
+    function("Sum224", &[BYTES], BYTES_RESULT, digest::<sha2::Sha224>),
+    function("Sum256", &[BYTES], BYTES_RESULT, digest::<sha2::Sha256>),
 ];
 const SHA512_FUNCTIONS: &[Function] = &[
-    function("Sum384", &[BYTES], R, digest::<sha2::Sha384>),
-    function("Sum512", &[BYTES], R, digest::<sha2::Sha512>),
-    function("Sum512_224", &[BYTES], R, digest::<sha2::Sha512_224>),
-    function("Sum512_256", &[BYTES], R, digest::<sha2::Sha512_256>),
+    function("Sum384", &[BYTES], BYTES_RESULT, digest::<sha2::Sha384>),
+    function("Sum512", &[BYTES], BYTES_RESULT, digest::<sha2::Sha512>),
+    function(
+        "Sum512_224",
+        &[BYTES],
+        BYTES_RESULT,
+        digest::<sha2::Sha512_224>,
+    ),
+    function(
+        "Sum512_256",
+        &[BYTES],
+        BYTES_RESULT,
+        digest::<sha2::Sha512_256>,
+    ),
 ];
-const HMAC_FUNCTIONS: &[Function] = &[function("Sign", &[STRING, BYTES, BYTES], R, sign)];
+const HMAC_FUNCTIONS: &[Function] = &[function(
+    "Sign",
+    &[STRING, BYTES, BYTES],
+    BYTES_RESULT,
+    sign,
+)];
 
 pub(super) static MD5: Package = Package {
     path: "crypto/md5",
@@ -58,10 +78,10 @@ pub(super) static HMAC: Package = Package {
 };
 
 /// `hmac.Sign(hash, key, data)`: the HMAC of `data` with the named hash function.
-fn sign(a: &[Value], _: &mut dyn Host) -> Result {
-    let key = args::bytes(a, 1)?;
-    let data = args::bytes(a, 2)?;
-    let tag = match args::text(a, 0)? {
+fn sign(arguments: &[Value], _: &mut dyn Host) -> Result {
+    let key = args::bytes(arguments, 1)?;
+    let data = args::bytes(arguments, 2)?;
+    let tag = match args::text(arguments, 0)? {
         "MD5" => tag::<md5::Md5>(key, data),
         "SHA1" => tag::<sha1::Sha1>(key, data),
         "SHA224" => tag::<sha2::Sha224>(key, data),

@@ -7,8 +7,8 @@ use crate::encode::json;
 use crate::{Kinds, Value};
 
 const FUNCTIONS: &[Function] = &[
-    function("Decode", &[BYTES], Kinds::LIST, |a, _| {
-        args::decoded(data::decode(Format::Csv, args::bytes(a, 0)?))
+    function("Decode", &[BYTES], Kinds::LIST, |arguments, _| {
+        args::decoded(data::decode(Format::Csv, args::bytes(arguments, 0)?))
     }),
     function("Encode", &[ANY], Kinds::STRING, encode),
 ];
@@ -20,7 +20,7 @@ pub(super) static CSV: Package = Package {
 };
 
 /// `csv.Encode(rows)`. A field that is not a string is written as JSON.
-fn encode(a: &[Value], _: &mut dyn Host) -> Result {
+fn encode(arguments: &[Value], _: &mut dyn Host) -> Result {
     let field = |value: &'_ Value| match value {
         Value::String(text) => Ok(text.to_string()),
         other => json::compact(other).map_err(args::encoding_failure),
@@ -32,6 +32,9 @@ fn encode(a: &[Value], _: &mut dyn Host) -> Result {
             other.kinds()
         ))),
     };
-    let rows: Vec<Vec<String>> = args::list(a, 0)?.iter().map(row).collect::<Result<_>>()?;
+    let rows: Vec<Vec<String>> = args::list(arguments, 0)?
+        .iter()
+        .map(row)
+        .collect::<Result<_>>()?;
     string(data::encode_csv(rows.iter().map(Vec::as_slice)))
 }

@@ -7,29 +7,29 @@ use super::arguments::{self as args, ANY, BYTES, INT, Result, STRING, function, 
 use crate::builtin::{Failure, Function, Host, Package};
 use crate::{Kinds, Value};
 
-const R: Kinds = Kinds(Kinds::BYTES.0 | Kinds::STRING.0);
+const BYTES_RESULT: Kinds = Kinds(Kinds::BYTES.0 | Kinds::STRING.0);
 
 const BASE64_FUNCTIONS: &[Function] = &[
-    function("Decode", &[ANY, STRING], R, |a, _| {
-        check_encoding(a)?;
+    function("Decode", &[ANY, STRING], BYTES_RESULT, |arguments, _| {
+        check_encoding(arguments)?;
         // Line breaks are ignored, as in Go.
-        let text = args::text(a, 1)?.replace(['\n', '\r'], "");
+        let text = args::text(arguments, 1)?.replace(['\n', '\r'], "");
         let bytes = STANDARD
             .decode(text)
             .map_err(|error| Failure::eval(format!("illegal base64 data: {error}")))?;
         Ok(Value::Bytes(bytes.into()))
     }),
-    function("DecodedLen", &[ANY, INT], Kinds::INT, |a, _| {
-        check_encoding(a)?;
-        int(args::integer(a, 1)? / 4 * 3)
+    function("DecodedLen", &[ANY, INT], Kinds::INT, |arguments, _| {
+        check_encoding(arguments)?;
+        int(args::integer(arguments, 1)? / 4 * 3)
     }),
-    function("Encode", &[ANY, BYTES], Kinds::STRING, |a, _| {
-        check_encoding(a)?;
-        string(STANDARD.encode(args::bytes(a, 1)?))
+    function("Encode", &[ANY, BYTES], Kinds::STRING, |arguments, _| {
+        check_encoding(arguments)?;
+        string(STANDARD.encode(args::bytes(arguments, 1)?))
     }),
-    function("EncodedLen", &[ANY, INT], Kinds::INT, |a, _| {
-        check_encoding(a)?;
-        let length = args::integer(a, 1)?;
+    function("EncodedLen", &[ANY, INT], Kinds::INT, |arguments, _| {
+        check_encoding(arguments)?;
+        let length = args::integer(arguments, 1)?;
         int(length
             .checked_add(2)
             .map_or(0, |length| length / 3)
@@ -45,31 +45,31 @@ pub(super) static BASE64: Package = Package {
 
 /// Checks that the encoding argument is `null`, which selects standard base64. No other is
 /// supported.
-fn check_encoding(a: &[Value]) -> Result<()> {
-    match args::value(a, 0)? {
+fn check_encoding(arguments: &[Value]) -> Result<()> {
+    match args::value(arguments, 0)? {
         Value::Null => Ok(()),
         _ => Err(Failure::eval("base64: unsupported encoding")),
     }
 }
 
 const HEX_FUNCTIONS: &[Function] = &[
-    function("Decode", &[STRING], R, decode),
-    function("DecodedLen", &[INT], Kinds::INT, |a, _| {
-        int(args::integer(a, 0)? / 2)
+    function("Decode", &[STRING], BYTES_RESULT, decode),
+    function("DecodedLen", &[INT], Kinds::INT, |arguments, _| {
+        int(args::integer(arguments, 0)? / 2)
     }),
-    function("Dump", &[BYTES], Kinds::STRING, |a, _| {
-        string(dump(args::bytes(a, 0)?))
+    function("Dump", &[BYTES], Kinds::STRING, |arguments, _| {
+        string(dump(args::bytes(arguments, 0)?))
     }),
-    function("Encode", &[BYTES], Kinds::STRING, |a, _| {
+    function("Encode", &[BYTES], Kinds::STRING, |arguments, _| {
         string(
-            args::bytes(a, 0)?
+            args::bytes(arguments, 0)?
                 .iter()
                 .map(|byte| format!("{byte:02x}"))
                 .collect::<String>(),
         )
     }),
-    function("EncodedLen", &[INT], Kinds::INT, |a, _| {
-        int(args::integer(a, 0)?.wrapping_mul(2))
+    function("EncodedLen", &[INT], Kinds::INT, |arguments, _| {
+        int(args::integer(arguments, 0)?.wrapping_mul(2))
     }),
 ];
 
@@ -80,8 +80,8 @@ pub(super) static HEX: Package = Package {
 };
 
 /// `hex.Decode(text)`: the bytes that pairs of hexadecimal digits stand for.
-fn decode(a: &[Value], _: &mut dyn Host) -> Result {
-    let text = args::text(a, 0)?;
+fn decode(arguments: &[Value], _: &mut dyn Host) -> Result {
+    let text = args::text(arguments, 0)?;
     let digits: Option<Vec<u32>> = text.chars().map(|c| c.to_digit(16)).collect();
     let digits = digits.ok_or_else(|| Failure::eval("encoding/hex: invalid byte"))?;
     if digits.len() % 2 != 0 {

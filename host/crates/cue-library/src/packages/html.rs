@@ -5,13 +5,13 @@ use crate::Kinds;
 use crate::builtin::{Function, Package};
 
 const FUNCTIONS: &[Function] = &[
-    function("Escape", &[STRING], Kinds::STRING, |a, host| {
-        let text = args::text(a, 0)?;
+    function("Escape", &[STRING], Kinds::STRING, |arguments, host| {
+        let text = args::text(arguments, 0)?;
         args::check_size(host, text.len().saturating_mul(5))?;
         string(escape(text))
     }),
-    function("Unescape", &[STRING], Kinds::STRING, |a, _| {
-        string(unescape(args::text(a, 0)?))
+    function("Unescape", &[STRING], Kinds::STRING, |arguments, _| {
+        string(unescape(args::text(arguments, 0)?))
     }),
 ];
 

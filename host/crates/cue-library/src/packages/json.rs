@@ -8,47 +8,55 @@ use crate::data::{self, DecodeError, Format};
 use crate::encode::json as export;
 use crate::{Kinds, Value};
 
-const S: Kinds = Kinds::STRING;
-
 const FUNCTIONS: &[Function] = &[
-    function("Compact", &[BYTES], S, |a, _| {
-        string(reformat(args::utf8(a, 0)?, None)?)
+    function("Compact", &[BYTES], Kinds::STRING, |arguments, _| {
+        string(reformat(args::utf8(arguments, 0)?, None)?)
     }),
-    function("HTMLEscape", &[BYTES], S, |a, _| {
-        string(html_escape(args::utf8(a, 0)?))
+    function("HTMLEscape", &[BYTES], Kinds::STRING, |arguments, _| {
+        string(html_escape(args::utf8(arguments, 0)?))
     }),
-    function("Indent", &[BYTES, STRING, STRING], S, |a, host| {
-        let text = args::utf8(a, 0)?;
-        let prefix = args::text(a, 1)?;
-        let indent = args::text(a, 2)?;
-        args::check_size(host, text.len().saturating_mul(prefix.len() + 1))?;
-        string(reformat(text, Some((prefix, indent)))?)
+    function(
+        "Indent",
+        &[BYTES, STRING, STRING],
+        Kinds::STRING,
+        |arguments, host| {
+            let text = args::utf8(arguments, 0)?;
+            let prefix = args::text(arguments, 1)?;
+            let indent = args::text(arguments, 2)?;
+            args::check_size(host, text.len().saturating_mul(prefix.len() + 1))?;
+            string(reformat(text, Some((prefix, indent)))?)
+        },
+    ),
+    function("Marshal", &[ANY], Kinds::STRING, |arguments, _| {
+        string(marshal(args::value(arguments, 0)?)?)
     }),
-    function("Marshal", &[ANY], S, |a, _| {
-        string(marshal(args::value(a, 0)?)?)
-    }),
-    function("MarshalStream", &[LIST], S, |a, _| {
-        let lines: Result<Vec<String>> = args::list(a, 0)?
+    function("MarshalStream", &[LIST], Kinds::STRING, |arguments, _| {
+        let lines: Result<Vec<String>> = args::list(arguments, 0)?
             .iter()
             .map(|value| Ok(marshal(value)? + "\n"))
             .collect();
         string(lines?.concat())
     }),
-    function("Unmarshal", &[BYTES], Kinds::TOP, |a, _| {
-        unmarshal(args::utf8(a, 0)?)
+    function("Unmarshal", &[BYTES], Kinds::TOP, |arguments, _| {
+        unmarshal(args::utf8(arguments, 0)?)
     }),
-    function("UnmarshalStream", &[BYTES], Kinds::TOP, |a, _| {
-        let values = data::decode(Format::JsonLines, args::utf8(a, 0)?.as_bytes());
+    function("UnmarshalStream", &[BYTES], Kinds::TOP, |arguments, _| {
+        let values = data::decode(Format::JsonLines, args::utf8(arguments, 0)?.as_bytes());
         Ok(Value::List(values.map_err(invalid)?))
     }),
-    function("Valid", &[BYTES], Kinds::BOOL, |a, _| {
-        boolean(data::check_json(args::utf8(a, 0)?).is_ok())
+    function("Valid", &[BYTES], Kinds::BOOL, |arguments, _| {
+        boolean(data::check_json(args::utf8(arguments, 0)?).is_ok())
     }),
-    function("Validate", &[BYTES, CONSTRAINT], Kinds::BOOL, |a, host| {
-        let value = unmarshal(args::utf8(a, 0)?)?;
-        host.accepts(args::constraint(a, 1)?, &value, Demand::Present)?;
-        boolean(true)
-    }),
+    function(
+        "Validate",
+        &[BYTES, CONSTRAINT],
+        Kinds::BOOL,
+        |arguments, host| {
+            let value = unmarshal(args::utf8(arguments, 0)?)?;
+            host.accepts(args::constraint(arguments, 1)?, &value, Demand::Present)?;
+            boolean(true)
+        },
+    ),
 ];
 
 pub(super) static JSON: Package = Package {

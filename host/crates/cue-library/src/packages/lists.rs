@@ -13,102 +13,133 @@ use super::strings::MAXIMUM_REPEAT;
 use crate::builtin::{Demand, Failure, Function, Host, Package, Parameter};
 use crate::{Kinds, Node, Number, Value};
 
-const B: Kinds = Kinds::BOOL;
-const L: Kinds = Kinds::LIST;
-const N: Kinds = Kinds::NUMBER;
 /// The first parameter of `FlattenN`: declared as `_`, although the call fails for anything but a
 /// list.
 const NESTED: Parameter = Parameter::loose(Kinds::TOP);
 
 const UNKNOWN_LIST: Value = Value::Partial {
-    kinds: L,
+    kinds: Kinds::LIST,
     unknown: true,
 };
 
 const FUNCTIONS: &[Function] = &[
-    function("Avg", &[LISTS], N, average),
-    function("Concat", &[ELEMENTS], L, concat),
-    function("Contains", &[ELEMENTS, ANY], B, |a, _| {
-        let wanted = args::value(a, 1)?;
-        boolean(
-            args::list(a, 0)?
-                .iter()
-                .any(|value| args::same(value, wanted)),
-        )
-    }),
-    function("Drop", &[ELEMENTS, INT], L, |a, _| {
-        let from = index(a)?;
+    function("Avg", &[CONCRETE_LIST], Kinds::NUMBER, average),
+    function("Concat", &[LOOSE_LIST], Kinds::LIST, concat),
+    function(
+        "Contains",
+        &[LOOSE_LIST, ANY],
+        Kinds::BOOL,
+        |arguments, _| {
+            let wanted = args::value(arguments, 1)?;
+            boolean(
+                args::list(arguments, 0)?
+                    .iter()
+                    .any(|value| args::same(value, wanted)),
+            )
+        },
+    ),
+    function("Drop", &[LOOSE_LIST, INT], Kinds::LIST, |arguments, _| {
+        let from = index_argument(arguments)?;
         Ok(Value::List(
-            args::list(a, 0)?.get(from..).unwrap_or(&[]).to_vec(),
+            args::list(arguments, 0)?
+                .get(from..)
+                .unwrap_or(&[])
+                .to_vec(),
         ))
     }),
-    function("FlattenN", &[NESTED, INT], L, flatten),
-    function("IsSorted", &[ELEMENTS, CONSTRAINT], B, is_sorted),
-    function("IsSortedStrings", &[LISTS], B, |a, _| {
-        boolean(args::texts(a, 0)?.is_sorted())
-    }),
+    function("FlattenN", &[NESTED, INT], Kinds::LIST, flatten),
+    function(
+        "IsSorted",
+        &[LOOSE_LIST, CONSTRAINT],
+        Kinds::BOOL,
+        is_sorted,
+    ),
+    function(
+        "IsSortedStrings",
+        &[CONCRETE_LIST],
+        Kinds::BOOL,
+        |arguments, _| boolean(args::texts(arguments, 0)?.is_sorted()),
+    ),
     function(
         "MatchN",
-        &[ELEMENTS, CONSTRAINT, CONSTRAINT],
-        B,
+        &[LOOSE_LIST, CONSTRAINT, CONSTRAINT],
+        Kinds::BOOL,
         match_count,
     ),
-    function("Max", &[LISTS], N, |a, _| {
-        extreme(a, std::cmp::Ordering::Greater)
+    function("Max", &[CONCRETE_LIST], Kinds::NUMBER, |arguments, _| {
+        extreme(arguments, std::cmp::Ordering::Greater)
     }),
-    function("MaxItems", &[ELEMENTS, INT], B, |a, host| {
-        let count = args::list(a, 0)?.len() as i64;
-        let wanted = args::integer(a, 1)?;
-        args::validator_result(host, count <= wanted, || {
-            format!("len(list) > MaxItems({wanted}) ({count} > {wanted})")
-        })
+    function(
+        "MaxItems",
+        &[LOOSE_LIST, INT],
+        Kinds::BOOL,
+        |arguments, host| {
+            let count = args::list(arguments, 0)?.len() as i64;
+            let wanted = args::integer(arguments, 1)?;
+            args::validator_result(host, count <= wanted, || {
+                format!("len(list) > MaxItems({wanted}) ({count} > {wanted})")
+            })
+        },
+    ),
+    function("Min", &[CONCRETE_LIST], Kinds::NUMBER, |arguments, _| {
+        extreme(arguments, std::cmp::Ordering::Less)
     }),
-    function("Min", &[LISTS], N, |a, _| {
-        extreme(a, std::cmp::Ordering::Less)
-    }),
-    function("MinItems", &[ELEMENTS, INT], B, |a, host| {
-        let count = args::list(a, 0)?.len() as i64;
-        let wanted = args::integer(a, 1)?;
-        if count >= wanted {
-            return boolean(true);
-        }
-        if !host.validates() {
-            return boolean(false);
-        }
-        let message = format!("len(list) < MinItems({wanted}) ({count} < {wanted})");
-        Err(if host.openness(0).open {
-            Failure::incomplete(message)
-        } else {
-            Failure::eval(message)
-        })
-    }),
-    function("Product", &[LISTS], N, |a, _| {
-        fold(a, Number::Int(1), Number::multiply)
-    }),
-    function("Range", &[NUMBER, NUMBER, NUMBER], L, range),
-    function("Repeat", &[ELEMENTS, INT], L, repeat),
-    function("Reverse", &[ELEMENTS], L, |a, _| {
+    function(
+        "MinItems",
+        &[LOOSE_LIST, INT],
+        Kinds::BOOL,
+        |arguments, host| {
+            let count = args::list(arguments, 0)?.len() as i64;
+            let wanted = args::integer(arguments, 1)?;
+            if count >= wanted {
+                return boolean(true);
+            }
+            if !host.validates() {
+                return boolean(false);
+            }
+            let message = format!("len(list) < MinItems({wanted}) ({count} < {wanted})");
+            Err(if host.openness(0).open {
+                Failure::incomplete(message)
+            } else {
+                Failure::eval(message)
+            })
+        },
+    ),
+    function(
+        "Product",
+        &[CONCRETE_LIST],
+        Kinds::NUMBER,
+        |arguments, _| fold(arguments, Number::Int(1), Number::multiply),
+    ),
+    function("Range", &[NUMBER, NUMBER, NUMBER], Kinds::LIST, range),
+    function("Repeat", &[LOOSE_LIST, INT], Kinds::LIST, repeat),
+    function("Reverse", &[LOOSE_LIST], Kinds::LIST, |arguments, _| {
         Ok(Value::List(
-            args::list(a, 0)?.iter().rev().cloned().collect(),
+            args::list(arguments, 0)?.iter().rev().cloned().collect(),
         ))
     }),
-    function("Slice", &[ELEMENTS, INT, INT], L, slice),
-    function("Sort", &[ELEMENTS, CONSTRAINT], L, sort),
-    function("SortStable", &[ELEMENTS, CONSTRAINT], L, sort),
-    function("SortStrings", &[LISTS], L, |a, _| {
-        let mut texts = args::texts(a, 0)?;
-        texts.sort_unstable();
-        strings(texts)
+    function("Slice", &[LOOSE_LIST, INT, INT], Kinds::LIST, slice),
+    function("Sort", &[LOOSE_LIST, CONSTRAINT], Kinds::LIST, sort),
+    function("SortStable", &[LOOSE_LIST, CONSTRAINT], Kinds::LIST, sort),
+    function(
+        "SortStrings",
+        &[CONCRETE_LIST],
+        Kinds::LIST,
+        |arguments, _| {
+            let mut texts = args::texts(arguments, 0)?;
+            texts.sort_unstable();
+            strings(texts)
+        },
+    ),
+    function("Sum", &[CONCRETE_LIST], Kinds::NUMBER, |arguments, _| {
+        fold(arguments, Number::Int(0), Number::add)
     }),
-    function("Sum", &[LISTS], N, |a, _| {
-        fold(a, Number::Int(0), Number::add)
-    }),
-    function("Take", &[ELEMENTS, INT], L, |a, _| {
-        let elements = args::list(a, 0)?;
-        let to = index(a)?;
+    function("Take", &[LOOSE_LIST, INT], Kinds::LIST, |arguments, _| {
+        let elements = args::list(arguments, 0)?;
+        let to = index_argument(arguments)?;
         Ok(Value::List(elements.get(..to).unwrap_or(elements).to_vec()))
     }),
-    function("UniqueItems", &[ELEMENTS], B, unique),
+    function("UniqueItems", &[LOOSE_LIST], Kinds::BOOL, unique),
 ];
 
 pub(super) static LIST: Package = Package {
@@ -121,8 +152,8 @@ pub(super) static LIST: Package = Package {
 };
 
 /// The second argument, as an index that must not be negative.
-fn index(a: &[Value]) -> Result<usize> {
-    usize::try_from(args::integer(a, 1)?).map_err(|_| Failure::eval("negative index"))
+fn index_argument(arguments: &[Value]) -> Result<usize> {
+    usize::try_from(args::integer(arguments, 1)?).map_err(|_| Failure::eval("negative index"))
 }
 
 fn int_if_integral(number: Number) -> Result {
@@ -133,17 +164,17 @@ fn int_if_integral(number: Number) -> Result {
 }
 
 /// Combines the numbers of the list argument with `step`, for `Sum` and `Product`.
-fn fold(a: &[Value], start: Number, step: fn(&Number, &Number) -> Number) -> Result {
+fn fold(arguments: &[Value], start: Number, step: fn(&Number, &Number) -> Number) -> Result {
     int_if_integral(
-        args::numbers(a, 0)?
+        args::numbers(arguments, 0)?
             .into_iter()
             .fold(start, |sum, number| step(&sum, number)),
     )
 }
 
 /// The greatest or the least number of the list argument, depending on `wanted`.
-fn extreme(a: &[Value], wanted: std::cmp::Ordering) -> Result {
-    let numbers = args::numbers(a, 0)?;
+fn extreme(arguments: &[Value], wanted: std::cmp::Ordering) -> Result {
+    let numbers = args::numbers(arguments, 0)?;
     let better = |best: &'_ Number, other: &'_ Number| other.compare(best) == Some(wanted);
     let best = numbers
         .into_iter()
@@ -151,8 +182,8 @@ fn extreme(a: &[Value], wanted: std::cmp::Ordering) -> Result {
     int_if_integral(best.cloned().ok_or_else(|| Failure::eval("empty list"))?)
 }
 
-fn average(a: &[Value], _: &mut dyn Host) -> Result {
-    let numbers = args::numbers(a, 0)?;
+fn average(arguments: &[Value], _: &mut dyn Host) -> Result {
+    let numbers = args::numbers(arguments, 0)?;
     let count = Number::Int(numbers.len() as i64);
     let sum = numbers
         .into_iter()
@@ -173,10 +204,10 @@ fn unwrapped(element: &Value, kinds: Kinds, host: &mut dyn Host) -> Option<Value
 }
 
 /// `list.Concat(lists)`. The result is unknown if any of the lists is unknown.
-fn concat(a: &[Value], host: &mut dyn Host) -> Result {
+fn concat(arguments: &[Value], host: &mut dyn Host) -> Result {
     let mut out = Vec::new();
     let mut is_known = true;
-    for element in args::list(a, 0)? {
+    for element in args::list(arguments, 0)? {
         match unwrapped(element, Kinds::TOP, host)
             .as_ref()
             .unwrap_or(element)
@@ -200,11 +231,11 @@ fn concat(a: &[Value], host: &mut dyn Host) -> Result {
 }
 
 /// `list.FlattenN(list, depth)`: expands nested lists up to `depth` levels, or all if negative.
-fn flatten(a: &[Value], host: &mut dyn Host) -> Result {
-    let depth = args::integer(a, 1)?;
+fn flatten(arguments: &[Value], host: &mut dyn Host) -> Result {
+    let depth = args::integer(arguments, 1)?;
     let mut out = Vec::new();
     // A stack of pending values and their remaining depth.
-    let mut rest: Vec<(Value, i64)> = args::list(a, 0)?
+    let mut rest: Vec<(Value, i64)> = args::list(arguments, 0)?
         .iter()
         .rev()
         .map(|value| (value.clone(), depth))
@@ -214,7 +245,7 @@ fn flatten(a: &[Value], host: &mut dyn Host) -> Result {
             out.push(value);
             continue;
         }
-        match unwrapped(&value, L, host).unwrap_or(value) {
+        match unwrapped(&value, Kinds::LIST, host).unwrap_or(value) {
             Value::List(elements) => rest.extend(
                 elements
                     .into_iter()
@@ -229,9 +260,9 @@ fn flatten(a: &[Value], host: &mut dyn Host) -> Result {
 }
 
 /// `list.Repeat(list, count)`
-fn repeat(a: &[Value], host: &mut dyn Host) -> Result {
-    let elements = args::list(a, 0)?;
-    let count = args::integer(a, 1)?;
+fn repeat(arguments: &[Value], host: &mut dyn Host) -> Result {
+    let elements = args::list(arguments, 0)?;
+    let count = args::integer(arguments, 1)?;
     let Ok(times) = usize::try_from(count) else {
         return Err(Failure::eval("negative count"));
     };
@@ -256,10 +287,10 @@ fn repeat(a: &[Value], host: &mut dyn Host) -> Result {
 }
 
 /// `list.Slice(list, from, to)`, where `to` is exclusive.
-fn slice(a: &[Value], _: &mut dyn Host) -> Result {
-    let elements = args::list(a, 0)?;
-    let from = args::integer(a, 1)?;
-    let to = args::integer(a, 2)?;
+fn slice(arguments: &[Value], _: &mut dyn Host) -> Result {
+    let elements = args::list(arguments, 0)?;
+    let from = args::integer(arguments, 1)?;
+    let to = args::integer(arguments, 2)?;
     if from < 0 {
         return Err(Failure::eval("negative index"));
     }
@@ -272,10 +303,10 @@ fn slice(a: &[Value], _: &mut dyn Host) -> Result {
 }
 
 /// `list.Range(start, end, step)`: the numbers from `start` up to, but not including, `end`.
-fn range(a: &[Value], host: &mut dyn Host) -> Result {
-    let start = args::decimal(a, 0)?;
-    let end = args::decimal(a, 1)?;
-    let step = args::decimal(a, 2)?;
+fn range(arguments: &[Value], host: &mut dyn Host) -> Result {
+    let start = args::decimal(arguments, 0)?;
+    let end = args::decimal(arguments, 1)?;
+    let step = args::decimal(arguments, 2)?;
     let zero = BigDecimal::from(0);
     if step == zero {
         return Err(Failure::eval("step must be non zero"));
@@ -308,8 +339,8 @@ fn range(a: &[Value], host: &mut dyn Host) -> Result {
 }
 
 /// `list.UniqueItems(list)`: compares every pair of elements, and charges the host for that work.
-fn unique(a: &[Value], host: &mut dyn Host) -> Result {
-    let elements = args::list(a, 0)?;
+fn unique(arguments: &[Value], host: &mut dyn Host) -> Result {
+    let elements = args::list(arguments, 0)?;
     for (at, value) in elements.iter().enumerate() {
         host.work(4 * (elements.len() - at))?;
         for (distance, other) in elements.iter().skip(at + 1).enumerate() {
@@ -343,11 +374,11 @@ fn duplicate_message(value: &Value, first: usize, second: usize) -> String {
 
 /// `list.MatchN(list, count, pattern)`: whether the number of elements that unify with `pattern`
 /// satisfies the constraint `count`.
-fn match_count(a: &[Value], host: &mut dyn Host) -> Result {
-    let wanted = args::constraint(a, 1)?;
-    let pattern = args::constraint(a, 2)?;
+fn match_count(arguments: &[Value], host: &mut dyn Host) -> Result {
+    let wanted = args::constraint(arguments, 1)?;
+    let pattern = args::constraint(arguments, 2)?;
     let mut count = 0;
-    for element in args::list(a, 0)? {
+    for element in args::list(arguments, 0)? {
         match host.accepts(pattern, element, Demand::Present) {
             Ok(()) => count += 1,
             Err(limit @ Failure::Limit(_)) => return Err(limit),
@@ -364,9 +395,9 @@ fn match_count(a: &[Value], host: &mut dyn Host) -> Result {
     }
 }
 
-fn is_sorted(a: &[Value], host: &mut dyn Host) -> Result {
-    let comparator = args::constraint(a, 1)?;
-    for pair in args::list(a, 0)?.windows(2) {
+fn is_sorted(arguments: &[Value], host: &mut dyn Host) -> Result {
+    let comparator = args::constraint(arguments, 1)?;
+    for pair in args::list(arguments, 0)?.windows(2) {
         if let [first, second] = pair
             && less_or_false(host, comparator, second, first)?
         {
@@ -385,9 +416,9 @@ fn less_or_false(host: &mut dyn Host, comparator: Node, x: &Value, y: &Value) ->
     }
 }
 
-fn sort(a: &[Value], host: &mut dyn Host) -> Result {
-    let comparator = args::constraint(a, 1)?;
-    let elements: Vec<&Value> = args::list(a, 0)?.iter().collect();
+fn sort(arguments: &[Value], host: &mut dyn Host) -> Result {
+    let comparator = args::constraint(arguments, 1)?;
+    let elements: Vec<&Value> = args::list(arguments, 0)?.iter().collect();
     Ok(Value::List(
         merge_sort(elements, comparator, host)?
             .into_iter()

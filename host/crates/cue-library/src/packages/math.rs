@@ -14,14 +14,11 @@ use super::math_bits::jacobi;
 use crate::builtin::{Failure, Function, Host, Package};
 use crate::{Kinds, Number, Value};
 
-const N: Kinds = Kinds::NUMBER;
-const I: Kinds = Kinds::INT;
-
 /// Declares a builtin that wraps a unary `f64` function.
 macro_rules! real {
     ($name:literal, $function:expr) => {
-        function($name, &[NUMBER], N, |a, _| {
-            from_float($function(args::float(a, 0)?))
+        function($name, &[NUMBER], Kinds::NUMBER, |arguments, _| {
+            from_float($function(args::float(arguments, 0)?))
         })
     };
 }
@@ -29,17 +26,25 @@ macro_rules! real {
 /// Declares a builtin that wraps a binary `f64` function.
 macro_rules! real_pair {
     ($name:literal, $function:expr) => {
-        function($name, &[NUMBER, NUMBER], N, |a, _| {
-            from_float($function(args::float(a, 0)?, args::float(a, 1)?))
+        function($name, &[NUMBER, NUMBER], Kinds::NUMBER, |arguments, _| {
+            from_float($function(
+                args::float(arguments, 0)?,
+                args::float(arguments, 1)?,
+            ))
         })
     };
 }
 
 const FUNCTIONS: &[Function] = &[
-    function("Abs", &[NUMBER], N, |a, _| match args::number(a, 0)? {
-        Number::Infinity(_) => Ok(Value::Number(Number::Infinity(false))),
-        _ => from_decimal(args::decimal(a, 0)?.abs()),
-    }),
+    function(
+        "Abs",
+        &[NUMBER],
+        Kinds::NUMBER,
+        |arguments, _| match args::number(arguments, 0)? {
+            Number::Infinity(_) => Ok(Value::Number(Number::Infinity(false))),
+            _ => from_decimal(args::decimal(arguments, 0)?.abs()),
+        },
+    ),
     real!("Acos", libm::acos),
     real!("Acosh", libm::acosh),
     real!("Asin", libm::asin),
@@ -47,25 +52,30 @@ const FUNCTIONS: &[Function] = &[
     real!("Atan", libm::atan),
     real_pair!("Atan2", libm::atan2),
     real!("Atanh", libm::atanh),
-    function("Cbrt", &[NUMBER], N, |a, _| {
-        cube_root(&args::decimal(a, 0)?)
+    function("Cbrt", &[NUMBER], Kinds::NUMBER, |arguments, _| {
+        cube_root(&args::decimal(arguments, 0)?)
     }),
-    function("Ceil", &[NUMBER], I, |a, _| {
-        round_to_integer(a, RoundingMode::Ceiling)
+    function("Ceil", &[NUMBER], Kinds::INT, |arguments, _| {
+        round_to_integer(arguments, RoundingMode::Ceiling)
     }),
-    function("Copysign", &[NUMBER, NUMBER], N, |a, _| {
-        let x = args::decimal(a, 0)?;
-        let y = args::decimal(a, 1)?;
-        from_decimal(if x.is_negative() == y.is_negative() {
-            x
-        } else {
-            -x
-        })
-    }),
+    function(
+        "Copysign",
+        &[NUMBER, NUMBER],
+        Kinds::NUMBER,
+        |arguments, _| {
+            let x = args::decimal(arguments, 0)?;
+            let y = args::decimal(arguments, 1)?;
+            from_decimal(if x.is_negative() == y.is_negative() {
+                x
+            } else {
+                -x
+            })
+        },
+    ),
     real!("Cos", libm::cos),
     real!("Cosh", libm::cosh),
-    function("Dim", &[NUMBER, NUMBER], N, |a, _| {
-        let difference = args::decimal(a, 0)? - args::decimal(a, 1)?;
+    function("Dim", &[NUMBER, NUMBER], Kinds::NUMBER, |arguments, _| {
+        let difference = args::decimal(arguments, 0)? - args::decimal(arguments, 1)?;
         if difference.is_negative() {
             int(0)
         } else {
@@ -76,20 +86,20 @@ const FUNCTIONS: &[Function] = &[
     real!("Erfc", libm::erfc),
     real!("Erfcinv", |x| inverse_erf(1.0 - x)),
     real!("Erfinv", inverse_erf),
-    function("Exp", &[NUMBER], N, |a, _| {
-        from_decimal(exponential(&args::decimal(a, 0)?)?)
+    function("Exp", &[NUMBER], Kinds::NUMBER, |arguments, _| {
+        from_decimal(exponential(&args::decimal(arguments, 0)?)?)
     }),
-    function("Exp2", &[NUMBER], N, |a, _| {
-        power(&BigDecimal::from(2), &args::decimal(a, 0)?)
+    function("Exp2", &[NUMBER], Kinds::NUMBER, |arguments, _| {
+        power(&BigDecimal::from(2), &args::decimal(arguments, 0)?)
     }),
     real!("Expm1", libm::expm1),
-    function("Floor", &[NUMBER], I, |a, _| {
-        round_to_integer(a, RoundingMode::Floor)
+    function("Floor", &[NUMBER], Kinds::INT, |arguments, _| {
+        round_to_integer(arguments, RoundingMode::Floor)
     }),
     real!("Gamma", libm::tgamma),
     real_pair!("Hypot", libm::hypot),
-    function("Ilogb", &[NUMBER], I, |a, _| {
-        int(match args::float(a, 0)? {
+    function("Ilogb", &[NUMBER], Kinds::INT, |arguments, _| {
+        int(match args::float(arguments, 0)? {
             0.0 => i64::from(i32::MIN),
             x if x.is_nan() || x.is_infinite() => i64::from(i32::MAX),
             x => i64::from(libm::ilogb(x)),
@@ -97,18 +107,27 @@ const FUNCTIONS: &[Function] = &[
     }),
     real!("J0", libm::j0),
     real!("J1", libm::j1),
-    function("Jacobi", &[INT, INT], I, jacobi),
-    function("Jn", &[INT, NUMBER], N, |a, _| {
-        from_float(libm::jn(order(a)?, args::float(a, 1)?))
+    function("Jacobi", &[INT, INT], Kinds::INT, jacobi),
+    function("Jn", &[INT, NUMBER], Kinds::NUMBER, |arguments, _| {
+        from_float(libm::jn(
+            bessel_order(arguments)?,
+            args::float(arguments, 1)?,
+        ))
     }),
-    function("Ldexp", &[NUMBER, INT], N, |a, _| {
-        let exponent = args::integer(a, 1)?.clamp(-5_000, 5_000) as i32;
-        from_float(libm::ldexp(args::float(a, 0)?, exponent))
+    function("Ldexp", &[NUMBER, INT], Kinds::NUMBER, |arguments, _| {
+        let exponent = args::integer(arguments, 1)?.clamp(-5_000, 5_000) as i32;
+        from_float(libm::ldexp(args::float(arguments, 0)?, exponent))
     }),
-    function("Log", &[NUMBER], N, |a, _| logarithm(a, None)),
-    function("Log10", &[NUMBER], N, |a, _| logarithm(a, Some(10))),
+    function("Log", &[NUMBER], Kinds::NUMBER, |arguments, _| {
+        logarithm(arguments, None)
+    }),
+    function("Log10", &[NUMBER], Kinds::NUMBER, |arguments, _| {
+        logarithm(arguments, Some(10))
+    }),
     real!("Log1p", libm::log1p),
-    function("Log2", &[NUMBER], N, |a, _| logarithm(a, Some(2))),
+    function("Log2", &[NUMBER], Kinds::NUMBER, |arguments, _| {
+        logarithm(arguments, Some(2))
+    }),
     real!("Logb", |x: f64| if x == 0.0 {
         f64::NEG_INFINITY
     } else if x.is_infinite() {
@@ -120,24 +139,24 @@ const FUNCTIONS: &[Function] = &[
     }),
     real_pair!("Mod", libm::fmod),
     function("MultipleOf", &[NUMBER, NUMBER], Kinds::BOOL, multiple_of),
-    function("Pow", &[NUMBER, NUMBER], N, |a, _| {
-        power(&args::decimal(a, 0)?, &args::decimal(a, 1)?)
+    function("Pow", &[NUMBER, NUMBER], Kinds::NUMBER, |arguments, _| {
+        power(&args::decimal(arguments, 0)?, &args::decimal(arguments, 1)?)
     }),
-    function("Pow10", &[INT], N, |a, host| {
-        let exponent = i32::try_from(args::integer(a, 0)?)
+    function("Pow10", &[INT], Kinds::NUMBER, |arguments, host| {
+        let exponent = i32::try_from(args::integer(arguments, 0)?)
             .map_err(|_| Failure::eval("the exponent does not fit in int32"))?;
         args::check_size(host, usize::try_from(exponent).unwrap_or(0))?;
         from_decimal(BigDecimal::new(BigInt::from(1), -i64::from(exponent)))
     }),
     real_pair!("Remainder", libm::remainder),
-    function("Round", &[NUMBER], I, |a, _| {
-        round_to_integer(a, RoundingMode::HalfUp)
+    function("Round", &[NUMBER], Kinds::INT, |arguments, _| {
+        round_to_integer(arguments, RoundingMode::HalfUp)
     }),
-    function("RoundToEven", &[NUMBER], I, |a, _| {
-        round_to_integer(a, RoundingMode::HalfEven)
+    function("RoundToEven", &[NUMBER], Kinds::INT, |arguments, _| {
+        round_to_integer(arguments, RoundingMode::HalfEven)
     }),
-    function("Signbit", &[NUMBER], Kinds::BOOL, |a, _| {
-        boolean(match args::number(a, 0)? {
+    function("Signbit", &[NUMBER], Kinds::BOOL, |arguments, _| {
+        boolean(match args::number(arguments, 0)? {
             Number::Infinity(negative) => *negative,
             Number::NaN => false,
             number => number.to_decimal().is_some_and(|value| value.is_negative()),
@@ -148,14 +167,14 @@ const FUNCTIONS: &[Function] = &[
     real!("Sqrt", libm::sqrt),
     real!("Tan", libm::tan),
     real!("Tanh", libm::tanh),
-    function("Trunc", &[NUMBER], I, |a, _| {
-        round_to_integer(a, RoundingMode::Down)
+    function("Trunc", &[NUMBER], Kinds::INT, |arguments, _| {
+        round_to_integer(arguments, RoundingMode::Down)
     }),
     real!("Y0", |x: f64| if x < 0.0 { f64::NAN } else { libm::y0(x) }),
     real!("Y1", |x: f64| if x < 0.0 { f64::NAN } else { libm::y1(x) }),
-    function("Yn", &[INT, NUMBER], N, |a, _| {
-        let order = order(a)?;
-        let x = args::float(a, 1)?;
+    function("Yn", &[INT, NUMBER], Kinds::NUMBER, |arguments, _| {
+        let order = bessel_order(arguments)?;
+        let x = args::float(arguments, 1)?;
         from_float(if x < 0.0 {
             f64::NAN
         } else {
@@ -198,12 +217,12 @@ Log10E: 0.43429448190325182765112891891660508229439700580366656611445378
 ";
 
 /// The first argument as the order of a Bessel function, clamped to ±1,000,000.
-fn order(a: &[Value]) -> Result<i32> {
-    Ok(args::integer(a, 0)?.clamp(-1_000_000, 1_000_000) as i32)
+fn bessel_order(arguments: &[Value]) -> Result<i32> {
+    Ok(args::integer(arguments, 0)?.clamp(-1_000_000, 1_000_000) as i32)
 }
 
-fn round_to_integer(a: &[Value], mode: RoundingMode) -> Result {
-    let value = args::decimal(a, 0)?;
+fn round_to_integer(arguments: &[Value], mode: RoundingMode) -> Result {
+    let value = args::decimal(arguments, 0)?;
     args::check_bits(crate::decimal::integer_bits(&value))?;
     int(value.with_scale_round(0, mode).into_bigint_and_scale().0)
 }
@@ -274,8 +293,8 @@ fn natural_logarithm(x: &BigDecimal) -> Result<BigDecimal> {
 }
 
 /// The logarithm to a base, or the natural one.
-fn logarithm(a: &[Value], base: Option<i64>) -> Result {
-    let x = args::decimal(a, 0)?;
+fn logarithm(arguments: &[Value], base: Option<i64>) -> Result {
+    let x = args::decimal(arguments, 0)?;
     if x.is_negative() {
         return Err(Failure::eval(
             "invalid operation: the logarithm of a negative number",
@@ -311,9 +330,9 @@ fn cube_root(x: &BigDecimal) -> Result {
 }
 
 /// `math.MultipleOf(x, y)`. Fails if the quotient would exceed the size limit for integers.
-fn multiple_of(a: &[Value], _: &mut dyn Host) -> Result {
-    let x = args::decimal(a, 0)?;
-    let y = args::decimal(a, 1)?;
+fn multiple_of(arguments: &[Value], _: &mut dyn Host) -> Result {
+    let x = args::decimal(arguments, 0)?;
+    let y = args::decimal(arguments, 1)?;
     if y.is_zero() {
         return Err(Failure::eval("division by zero"));
     }

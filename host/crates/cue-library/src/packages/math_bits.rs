@@ -6,36 +6,36 @@ use super::arguments::{self as args, INT, Result, function, int};
 use crate::builtin::{Failure, Function, Host, Package};
 use crate::{Kinds, Value};
 
-const I: Kinds = Kinds::INT;
-
 const FUNCTIONS: &[Function] = &[
-    function("And", &[INT, INT], I, |a, _| {
-        int(args::big(a, 0)? & args::big(a, 1)?)
+    function("And", &[INT, INT], Kinds::INT, |arguments, _| {
+        int(args::big(arguments, 0)? & args::big(arguments, 1)?)
     }),
-    function("At", &[INT, INT], I, |a, _| {
-        let at = args::unsigned(a, 1)?;
+    function("At", &[INT, INT], Kinds::INT, |arguments, _| {
+        let at = args::unsigned(arguments, 1)?;
         if at > i32::MAX as u64 {
             return Err(Failure::eval("bit index too large"));
         }
-        int(i64::from(args::big(a, 0)?.bit(at)))
+        int(i64::from(args::big(arguments, 0)?.bit(at)))
     }),
-    function("Clear", &[INT, INT], I, |a, _| {
-        int(args::big(a, 0)? & !args::big(a, 1)?)
+    function("Clear", &[INT, INT], Kinds::INT, |arguments, _| {
+        int(args::big(arguments, 0)? & !args::big(arguments, 1)?)
     }),
-    function("Len", &[INT], I, |a, _| int(args::big(a, 0)?.bits())),
-    function("Lsh", &[INT, INT], I, shift_left),
-    function("OnesCount", &[INT], I, |a, _| {
-        int(args::big(a, 0)?.magnitude().count_ones())
+    function("Len", &[INT], Kinds::INT, |arguments, _| {
+        int(args::big(arguments, 0)?.bits())
     }),
-    function("Or", &[INT, INT], I, |a, _| {
-        int(args::big(a, 0)? | args::big(a, 1)?)
+    function("Lsh", &[INT, INT], Kinds::INT, shift_left),
+    function("OnesCount", &[INT], Kinds::INT, |arguments, _| {
+        int(args::big(arguments, 0)?.magnitude().count_ones())
     }),
-    function("Rsh", &[INT, INT], I, |a, _| {
-        int(args::big(a, 0)? >> args::unsigned(a, 1)?)
+    function("Or", &[INT, INT], Kinds::INT, |arguments, _| {
+        int(args::big(arguments, 0)? | args::big(arguments, 1)?)
     }),
-    function("Set", &[INT, INT, INT], I, set),
-    function("Xor", &[INT, INT], I, |a, _| {
-        int(args::big(a, 0)? ^ args::big(a, 1)?)
+    function("Rsh", &[INT, INT], Kinds::INT, |arguments, _| {
+        int(args::big(arguments, 0)? >> args::unsigned(arguments, 1)?)
+    }),
+    function("Set", &[INT, INT, INT], Kinds::INT, set),
+    function("Xor", &[INT, INT], Kinds::INT, |arguments, _| {
+        int(args::big(arguments, 0)? ^ args::big(arguments, 1)?)
     }),
 ];
 
@@ -45,9 +45,9 @@ pub(super) static BITS: Package = Package {
     source: "",
 };
 
-fn shift_left(a: &[Value], _: &mut dyn Host) -> Result {
-    let number = args::big(a, 0)?;
-    let by = args::unsigned(a, 1)?;
+fn shift_left(arguments: &[Value], _: &mut dyn Host) -> Result {
+    let number = args::big(arguments, 0)?;
+    let by = args::unsigned(arguments, 1)?;
     if number == BigInt::from(0) {
         return int(0);
     }
@@ -56,10 +56,10 @@ fn shift_left(a: &[Value], _: &mut dyn Host) -> Result {
 }
 
 /// `bits.Set(number, index, bit)`: `number` with the bit at `index` set to 0 or 1.
-fn set(a: &[Value], _: &mut dyn Host) -> Result {
-    let mut number = args::big(a, 0)?;
-    let at = args::integer(a, 1)?;
-    let bit = args::unsigned(a, 2)?;
+fn set(arguments: &[Value], _: &mut dyn Host) -> Result {
+    let mut number = args::big(arguments, 0)?;
+    let at = args::integer(arguments, 1)?;
+    let bit = args::unsigned(arguments, 2)?;
     let at = u64::try_from(at).map_err(|_| Failure::eval("negative bit index"))?;
     if bit > 1 {
         return Err(Failure::eval("a bit must be 0 or 1"));
@@ -70,9 +70,9 @@ fn set(a: &[Value], _: &mut dyn Host) -> Result {
 }
 
 /// The Jacobi symbol of x and an odd y.
-pub(super) fn jacobi(a: &[Value], _: &mut dyn Host) -> Result {
-    let x = args::big(a, 0)?;
-    let y = args::big(a, 1)?;
+pub(super) fn jacobi(arguments: &[Value], _: &mut dyn Host) -> Result {
+    let x = args::big(arguments, 0)?;
+    let y = args::big(arguments, 1)?;
     let one = BigInt::from(1);
     if !y.bit(0) {
         return Err(Failure::eval(format!(

@@ -14,73 +14,94 @@ use super::arguments::{self as args, INT, Result, STRING, boolean, function, str
 use crate::builtin::{Failure, Function, Host, Package};
 use crate::{Kinds, Value};
 
-const S: Kinds = Kinds::STRING;
-const L: Kinds = Kinds::LIST;
-
 const FUNCTIONS: &[Function] = &[
-    function("Find", &[STRING, STRING], S, |a, host| {
-        let found = compile_and_charge(a, host)?;
-        string(
-            found
+    function(
+        "Find",
+        &[STRING, STRING],
+        Kinds::STRING,
+        |arguments, host| {
+            let found = compile_and_charge(arguments, host)?;
+            string(
+                found
+                    .regex
+                    .find(args::text(arguments, 1)?)
+                    .ok_or_else(no_match)?
+                    .as_str(),
+            )
+        },
+    ),
+    function(
+        "FindAll",
+        &[STRING, STRING, INT],
+        Kinds::LIST,
+        |arguments, host| {
+            let pattern = compile_and_charge(arguments, host)?;
+            let found: Vec<&str> = pattern
                 .regex
-                .find(args::text(a, 1)?)
-                .ok_or_else(no_match)?
-                .as_str(),
-        )
-    }),
-    function("FindAll", &[STRING, STRING, INT], L, |a, host| {
-        let pattern = compile_and_charge(a, host)?;
-        let found: Vec<&str> = pattern
-            .regex
-            .find_iter(args::text(a, 1)?)
-            .take(limit(a)?)
-            .map(|found| found.as_str())
-            .collect();
-        if found.is_empty() {
-            Err(no_match())
-        } else {
-            strings(found)
-        }
-    }),
+                .find_iter(args::text(arguments, 1)?)
+                .take(match_limit(arguments)?)
+                .map(|found| found.as_str())
+                .collect();
+            if found.is_empty() {
+                Err(no_match())
+            } else {
+                strings(found)
+            }
+        },
+    ),
     function(
         "FindAllNamedSubmatch",
         &[STRING, STRING, INT],
-        L,
-        |a, host| all(a, host, named),
+        Kinds::LIST,
+        |arguments, host| find_all(arguments, host, named),
     ),
-    function("FindAllSubmatch", &[STRING, STRING, INT], L, |a, host| {
-        all(a, host, groups)
-    }),
+    function(
+        "FindAllSubmatch",
+        &[STRING, STRING, INT],
+        Kinds::LIST,
+        |arguments, host| find_all(arguments, host, groups),
+    ),
     function(
         "FindNamedSubmatch",
         &[STRING, STRING],
         Kinds::STRUCT,
-        |a, host| first(a, host, named),
+        |arguments, host| find_first(arguments, host, named),
     ),
-    function("FindSubmatch", &[STRING, STRING], L, |a, host| {
-        first(a, host, groups)
+    function(
+        "FindSubmatch",
+        &[STRING, STRING],
+        Kinds::LIST,
+        |arguments, host| find_first(arguments, host, groups),
+    ),
+    function(
+        "Match",
+        &[STRING, STRING],
+        Kinds::BOOL,
+        |arguments, host| {
+            boolean(
+                compile_and_charge(arguments, host)?
+                    .regex
+                    .is_match(args::text(arguments, 1)?),
+            )
+        },
+    ),
+    function("QuoteMeta", &[STRING], Kinds::STRING, |arguments, _| {
+        string(quote(args::text(arguments, 0)?))
     }),
-    function("Match", &[STRING, STRING], Kinds::BOOL, |a, host| {
-        boolean(
-            compile_and_charge(a, host)?
-                .regex
-                .is_match(args::text(a, 1)?),
-        )
-    }),
-    function("QuoteMeta", &[STRING], S, |a, _| {
-        string(quote(args::text(a, 0)?))
-    }),
-    function("ReplaceAll", &[STRING, STRING, STRING], S, |a, host| {
-        replace(a, host, true)
-    }),
+    function(
+        "ReplaceAll",
+        &[STRING, STRING, STRING],
+        Kinds::STRING,
+        |arguments, host| replace(arguments, host, true),
+    ),
     function(
         "ReplaceAllLiteral",
         &[STRING, STRING, STRING],
-        S,
-        |a, host| replace(a, host, false),
+        Kinds::STRING,
+        |arguments, host| replace(arguments, host, false),
     ),
-    function("Valid", &[STRING], Kinds::BOOL, |a, host| {
-        let source = args::text(a, 0)?;
+    function("Valid", &[STRING], Kinds::BOOL, |arguments, host| {
+        let source = args::text(arguments, 0)?;
         host.work(source.len().saturating_mul(50))?;
         translate(source).and_then(|_| boolean(true))
     }),
@@ -210,12 +231,12 @@ fn expanded_size(pattern: &Hir) -> (usize, usize) {
 }
 
 /// Compiles the first argument, and charges for that and for searching the second.
-fn compile_and_charge(a: &[Value], host: &mut dyn Host) -> Result<Pattern> {
-    let pattern = compile(args::text(a, 0)?)?;
+fn compile_and_charge(arguments: &[Value], host: &mut dyn Host) -> Result<Pattern> {
+    let pattern = compile(args::text(arguments, 0)?)?;
     host.work(
         pattern
             .compilation()
-            .saturating_add(pattern.effort(args::text(a, 1)?.len())),
+            .saturating_add(pattern.effort(args::text(arguments, 1)?.len())),
     )?;
     Ok(pattern)
 }
@@ -252,8 +273,8 @@ pub fn compile(pattern: &str) -> Result<Pattern> {
 }
 
 /// The third argument: the maximum number of matches, which is unlimited if negative.
-fn limit(a: &[Value]) -> Result<usize> {
-    Ok(usize::try_from(args::integer(a, 2)?).unwrap_or(usize::MAX))
+fn match_limit(arguments: &[Value]) -> Result<usize> {
+    Ok(usize::try_from(args::integer(arguments, 2)?).unwrap_or(usize::MAX))
 }
 
 fn group_text(captures: &regex::Captures<'_>, number: usize) -> Value {
@@ -282,23 +303,23 @@ fn named(pattern: &Pattern, captures: &regex::Captures<'_>) -> Value {
 type Convert = fn(&Pattern, &regex::Captures<'_>) -> Value;
 
 /// Searches the second argument for the pattern in the first, and converts the first match.
-fn first(a: &[Value], host: &mut dyn Host, convert: Convert) -> Result {
-    let pattern = compile_and_charge(a, host)?;
+fn find_first(arguments: &[Value], host: &mut dyn Host, convert: Convert) -> Result {
+    let pattern = compile_and_charge(arguments, host)?;
     let captures = pattern
         .regex
-        .captures(args::text(a, 1)?)
+        .captures(args::text(arguments, 1)?)
         .ok_or_else(no_match)?;
     Ok(convert(&pattern, &captures))
 }
 
 /// Searches the second argument for the pattern in the first, and converts each match up to the
 /// limit. Finding no match is an error.
-fn all(a: &[Value], host: &mut dyn Host, convert: Convert) -> Result {
-    let pattern = compile_and_charge(a, host)?;
+fn find_all(arguments: &[Value], host: &mut dyn Host, convert: Convert) -> Result {
+    let pattern = compile_and_charge(arguments, host)?;
     let found = pattern
         .regex
-        .captures_iter(args::text(a, 1)?)
-        .take(limit(a)?);
+        .captures_iter(args::text(arguments, 1)?)
+        .take(match_limit(arguments)?);
     let found: Vec<Value> = found.map(|captures| convert(&pattern, &captures)).collect();
     if found.is_empty() {
         Err(no_match())
@@ -319,19 +340,19 @@ fn quote(text: &str) -> String {
 }
 
 /// `ReplaceAll(pattern, text, replacement)`. With `expand`, `$1` and `$name` stand for groups.
-fn replace(a: &[Value], host: &mut dyn Host, expand: bool) -> Result {
-    let pattern = compile_and_charge(a, host)?;
-    let text = args::text(a, 1)?;
-    let by = args::text(a, 2)?;
+fn replace(arguments: &[Value], host: &mut dyn Host, expand: bool) -> Result {
+    let pattern = compile_and_charge(arguments, host)?;
+    let text = args::text(arguments, 1)?;
+    let replacement = args::text(arguments, 2)?;
     args::check_size(
         host,
         text.len()
-            .saturating_add((text.len() + 1).saturating_mul(by.len())),
+            .saturating_add((text.len() + 1).saturating_mul(replacement.len())),
     )?;
     if expand {
         let expanded = |found: &regex::Captures<'_>| {
             let mut out = String::new();
-            pattern.expand(found, by, &mut out);
+            pattern.expand(found, replacement, &mut out);
             out
         };
         string(pattern.regex.replace_all(text, expanded).into_owned())
@@ -339,7 +360,7 @@ fn replace(a: &[Value], host: &mut dyn Host, expand: bool) -> Result {
         string(
             pattern
                 .regex
-                .replace_all(text, regex::NoExpand(by))
+                .replace_all(text, regex::NoExpand(replacement))
                 .into_owned(),
         )
     }

@@ -12,51 +12,62 @@ use crate::builtin::{Failure, Function, Host, Package};
 use crate::{Kinds, Value};
 use pravo_cue_syntax::literal;
 
-const S: Kinds = Kinds::STRING;
-const B: Kinds = Kinds::BOOL;
-const I: Kinds = Kinds::INT;
-
 const FUNCTIONS: &[Function] = &[
-    function("Atoi", &[STRING], I, |a, _| {
-        int(parse_integer(args::text(a, 0)?, 10)?)
+    function("Atoi", &[STRING], Kinds::INT, |arguments, _| {
+        int(parse_integer(args::text(arguments, 0)?, 10)?)
     }),
-    function("FormatBool", &[BOOL], S, |a, _| {
-        string(if args::value(a, 0)? == &Value::Bool(true) {
+    function("FormatBool", &[BOOL], Kinds::STRING, |arguments, _| {
+        string(if args::value(arguments, 0)? == &Value::Bool(true) {
             "true"
         } else {
             "false"
         })
     }),
-    function("FormatFloat", &[NUMBER, ANY, INT, INT], S, format_float),
-    function("FormatInt", &[INT, INT], S, format_integer),
-    function("FormatUint", &[INT, INT], S, format_integer),
-    function("IsGraphic", &[INT], B, |a, _| {
-        boolean(character(a)?.is_some_and(|c| is_printable(c) || is_space(c)))
+    function(
+        "FormatFloat",
+        &[NUMBER, ANY, INT, INT],
+        Kinds::STRING,
+        format_float,
+    ),
+    function("FormatInt", &[INT, INT], Kinds::STRING, format_integer),
+    function("FormatUint", &[INT, INT], Kinds::STRING, format_integer),
+    function("IsGraphic", &[INT], Kinds::BOOL, |arguments, _| {
+        boolean(character(arguments)?.is_some_and(|c| is_printable(c) || is_space(c)))
     }),
-    function("IsPrint", &[INT], B, |a, _| {
-        boolean(character(a)?.is_some_and(is_printable))
+    function("IsPrint", &[INT], Kinds::BOOL, |arguments, _| {
+        boolean(character(arguments)?.is_some_and(is_printable))
     }),
-    function("ParseBool", &[STRING], B, |a, _| match args::text(a, 0)? {
-        "1" | "t" | "T" | "true" | "TRUE" | "True" => boolean(true),
-        "0" | "f" | "F" | "false" | "FALSE" | "False" => boolean(false),
-        other => Err(Failure::eval(format!(
-            "strconv.ParseBool: parsing {other:?}: invalid syntax"
-        ))),
-    }),
+    function(
+        "ParseBool",
+        &[STRING],
+        Kinds::BOOL,
+        |arguments, _| match args::text(arguments, 0)? {
+            "1" | "t" | "T" | "true" | "TRUE" | "True" => boolean(true),
+            "0" | "f" | "F" | "false" | "FALSE" | "False" => boolean(false),
+            other => Err(Failure::eval(format!(
+                "strconv.ParseBool: parsing {other:?}: invalid syntax"
+            ))),
+        },
+    ),
     function("ParseFloat", &[STRING, INT], Kinds::NUMBER, parse_float),
-    function("ParseInt", &[STRING, INT, INT], I, |a, _| {
-        let value = parse_integer(args::text(a, 0)?, args::integer(a, 1)?)?;
-        let bits = args::integer(a, 2)?;
-        // -2^(bits-1) needs one bit less than its magnitude has.
-        let magnitude = if value.is_negative() {
-            &value + 1
-        } else {
-            value.clone()
-        };
-        fits(value, bits, magnitude.bits() as i64 + 1)
-    }),
-    function("ParseNumber", &[STRING], Kinds::NUMBER, |a, _| {
-        let text = args::text(a, 0)?;
+    function(
+        "ParseInt",
+        &[STRING, INT, INT],
+        Kinds::INT,
+        |arguments, _| {
+            let value = parse_integer(args::text(arguments, 0)?, args::integer(arguments, 1)?)?;
+            let bits = args::integer(arguments, 2)?;
+            // -2^(bits-1) needs one bit less than its magnitude has.
+            let magnitude = if value.is_negative() {
+                &value + 1
+            } else {
+                value.clone()
+            };
+            check_bit_size(value, bits, magnitude.bits() as i64 + 1)
+        },
+    ),
+    function("ParseNumber", &[STRING], Kinds::NUMBER, |arguments, _| {
+        let text = args::text(arguments, 0)?;
         match literal::number(text) {
             Ok(literal::Number::Integer(value)) => int(value),
             Ok(literal::Number::Float(value)) => from_decimal(value),
@@ -65,43 +76,59 @@ const FUNCTIONS: &[Function] = &[
             ))),
         }
     }),
-    function("ParseUint", &[STRING, INT, INT], I, |a, _| {
-        let value = parse_integer(args::text(a, 0)?, args::integer(a, 1)?)?;
-        if value.is_negative() {
-            return Err(Failure::eval("value out of range"));
-        }
-        let needed = value.bits() as i64;
-        fits(value, args::integer(a, 2)?, needed)
+    function(
+        "ParseUint",
+        &[STRING, INT, INT],
+        Kinds::INT,
+        |arguments, _| {
+            let value = parse_integer(args::text(arguments, 0)?, args::integer(arguments, 1)?)?;
+            if value.is_negative() {
+                return Err(Failure::eval("value out of range"));
+            }
+            let needed = value.bits() as i64;
+            check_bit_size(value, args::integer(arguments, 2)?, needed)
+        },
+    ),
+    function("Quote", &[STRING], Kinds::STRING, |arguments, _| {
+        string(go_quoted(args::text(arguments, 0)?))
     }),
-    function("Quote", &[STRING], S, |a, _| {
-        string(go_quoted(args::text(a, 0)?))
+    function("QuoteRune", &[INT], Kinds::STRING, |arguments, _| {
+        quote_character(arguments, is_printable)
     }),
-    function("QuoteRune", &[INT], S, |a, _| {
-        quote_character(a, is_printable)
+    function("QuoteRuneToASCII", &[INT], Kinds::STRING, |arguments, _| {
+        quote_character(arguments, |c| c.is_ascii() && is_printable(c))
     }),
-    function("QuoteRuneToASCII", &[INT], S, |a, _| {
-        quote_character(a, |c| c.is_ascii() && is_printable(c))
-    }),
-    function("QuoteRuneToGraphic", &[INT], S, |a, _| {
-        quote_character(a, |c| is_printable(c) || is_space(c))
-    }),
-    function("QuoteToASCII", &[STRING], S, |a, _| {
-        string(quote(args::text(a, 0)?, '"', |c| {
+    function(
+        "QuoteRuneToGraphic",
+        &[INT],
+        Kinds::STRING,
+        |arguments, _| quote_character(arguments, |c| is_printable(c) || is_space(c)),
+    ),
+    function("QuoteToASCII", &[STRING], Kinds::STRING, |arguments, _| {
+        string(quote(args::text(arguments, 0)?, '"', |c| {
             c.is_ascii() && is_printable(c)
         }))
     }),
-    function("QuoteToGraphic", &[STRING], S, |a, _| {
-        string(quote(args::text(a, 0)?, '"', |c| {
-            is_printable(c) || is_space(c)
-        }))
-    }),
-    function("Unquote", &[STRING], S, |a, _| {
-        match literal::string(args::text(a, 0)?) {
+    function(
+        "QuoteToGraphic",
+        &[STRING],
+        Kinds::STRING,
+        |arguments, _| {
+            string(quote(args::text(arguments, 0)?, '"', |c| {
+                is_printable(c) || is_space(c)
+            }))
+        },
+    ),
+    function(
+        "Unquote",
+        &[STRING],
+        Kinds::STRING,
+        |arguments, _| match literal::string(args::text(arguments, 0)?) {
             Ok(literal::Text::String(text)) => string(text),
             Ok(literal::Text::Bytes(bytes)) => string(String::from_utf8_lossy(&bytes).into_owned()),
             Err(error) => Err(Failure::eval(error.to_string())),
-        }
-    }),
+        },
+    ),
 ];
 
 pub(super) static STRCONV: Package = Package {
@@ -165,7 +192,7 @@ fn digit(byte: u8, base: u32) -> Option<u8> {
 
 /// Returns `value` unless it needs more than `bits` bits. Zero `bits` means no limit, and a
 /// negative number is an error.
-fn fits(value: BigInt, bits: i64, needed: i64) -> Result {
+fn check_bit_size(value: BigInt, bits: i64, needed: i64) -> Result {
     if bits < 0 || bits > 0 && needed > bits {
         return Err(Failure::eval(format!("{value}: value out of range")));
     }
@@ -219,8 +246,8 @@ fn parse_hexadecimal(text: &str) -> Option<f64> {
 
 /// `strconv.ParseFloat(text, bits)`: parses a decimal or hexadecimal float, rounded to `f32` if
 /// `bits` is 32.
-fn parse_float(a: &[Value], _: &mut dyn Host) -> Result {
-    let text = args::text(a, 0)?;
+fn parse_float(arguments: &[Value], _: &mut dyn Host) -> Result {
+    let text = args::text(arguments, 0)?;
     let invalid = || {
         Failure::eval(format!(
             "strconv.ParseFloat: parsing {text:?}: invalid syntax"
@@ -233,7 +260,7 @@ fn parse_float(a: &[Value], _: &mut dyn Host) -> Result {
         .or_else(|| unsigned.strip_prefix("0X"))
     {
         let magnitude = parse_hexadecimal(digits).ok_or_else(invalid)?;
-        let magnitude = if args::integer(a, 1)? == 32 {
+        let magnitude = if args::integer(arguments, 1)? == 32 {
             f64::from(magnitude as f32)
         } else {
             magnitude
@@ -257,7 +284,7 @@ fn parse_float(a: &[Value], _: &mut dyn Host) -> Result {
     {
         return Err(invalid());
     }
-    let value: f64 = if args::integer(a, 1)? == 32 {
+    let value: f64 = if args::integer(arguments, 1)? == 32 {
         text.parse::<f32>().map(f64::from).map_err(|_| invalid())?
     } else {
         text.parse().map_err(|_| invalid())?
@@ -271,9 +298,9 @@ fn parse_float(a: &[Value], _: &mut dyn Host) -> Result {
 }
 
 /// `strconv.FormatInt(value, base)`, for bases from 2 to 62.
-fn format_integer(a: &[Value], _: &mut dyn Host) -> Result {
-    let value = args::big(a, 0)?;
-    let base = args::integer(a, 1)?;
+fn format_integer(arguments: &[Value], _: &mut dyn Host) -> Result {
+    let value = args::big(arguments, 0)?;
+    let base = args::integer(arguments, 1)?;
     let digits = b"0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     match base {
         2..=36 => string(value.to_str_radix(base as u32)),
@@ -296,8 +323,8 @@ fn format_integer(a: &[Value], _: &mut dyn Host) -> Result {
 
 /// `strconv.FormatFloat(value, format, precision, bits)`. The format is a letter or its code, and a
 /// negative precision means as many digits as are needed.
-fn format_float(a: &[Value], host: &mut dyn Host) -> Result {
-    let form = match args::value(a, 1)? {
+fn format_float(arguments: &[Value], host: &mut dyn Host) -> Result {
+    let form = match args::value(arguments, 1)? {
         Value::String(text) if text.len() == 1 => {
             char::from(text.as_bytes().first().copied().unwrap_or(b'g'))
         }
@@ -313,13 +340,13 @@ fn format_float(a: &[Value], host: &mut dyn Host) -> Result {
         }
     };
 
-    let value = args::float(a, 0)?;
-    let single = match args::integer(a, 3)? {
+    let value = args::float(arguments, 0)?;
+    let single = match args::integer(arguments, 3)? {
         32 => true,
         64 => false,
         bits => return Err(Failure::eval(format!("invalid bit size {bits}"))),
     };
-    let precision = usize::try_from(args::integer(a, 2)?).ok();
+    let precision = usize::try_from(args::integer(arguments, 2)?).ok();
     args::check_size(host, precision.unwrap_or(0))?;
 
     if !value.is_finite() {
@@ -498,8 +525,8 @@ fn general(value: f64, single: Option<f32>, precision: Option<usize>, form: char
 }
 
 /// The first argument as a character, or `None` if it is not a valid code point.
-fn character(a: &[Value]) -> Result<Option<char>> {
-    Ok(u32::try_from(args::integer(a, 0)?)
+fn character(arguments: &[Value]) -> Result<Option<char>> {
+    Ok(u32::try_from(args::integer(arguments, 0)?)
         .ok()
         .and_then(char::from_u32))
 }
@@ -524,8 +551,8 @@ pub fn go_quoted(text: &str) -> String {
     quote(text, '"', is_printable)
 }
 
-fn quote_character(a: &[Value], keep: fn(char) -> bool) -> Result {
-    let c = character(a)?.unwrap_or(char::REPLACEMENT_CHARACTER);
+fn quote_character(arguments: &[Value], keep: fn(char) -> bool) -> Result {
+    let c = character(arguments)?.unwrap_or(char::REPLACEMENT_CHARACTER);
     string(quote(c.encode_utf8(&mut [0; 4]), '\'', keep))
 }
 

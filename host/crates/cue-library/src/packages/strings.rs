@@ -8,143 +8,213 @@ use super::arguments::{
 use crate::builtin::{Failure, Function, Host, Package};
 use crate::{Kinds, Value};
 
-const S: Kinds = Kinds::STRING;
-const B: Kinds = Kinds::BOOL;
-const I: Kinds = Kinds::INT;
-const L: Kinds = Kinds::LIST;
-
 /// The maximum count for `strings.Repeat` and `list.Repeat`.
 pub const MAXIMUM_REPEAT: i64 = 1_000_000;
 
 const FUNCTIONS: &[Function] = &[
-    function("ByteAt", &[BYTES, INT], I, byte_at),
+    function("ByteAt", &[BYTES, INT], Kinds::INT, byte_at),
     function(
         "ByteSlice",
         &[BYTES, INT, INT],
         Kinds(Kinds::BYTES.0 | Kinds::STRING.0),
         byte_slice,
     ),
-    function("Compare", &[STRING, STRING], I, |a, _| {
-        int(args::text(a, 0)?.cmp(args::text(a, 1)?) as i64)
+    function("Compare", &[STRING, STRING], Kinds::INT, |arguments, _| {
+        int(args::text(arguments, 0)?.cmp(args::text(arguments, 1)?) as i64)
     }),
-    function("Contains", &[STRING, STRING], B, |a, _| {
-        boolean(args::text(a, 0)?.contains(args::text(a, 1)?))
+    function(
+        "Contains",
+        &[STRING, STRING],
+        Kinds::BOOL,
+        |arguments, _| boolean(args::text(arguments, 0)?.contains(args::text(arguments, 1)?)),
+    ),
+    function(
+        "ContainsAny",
+        &[STRING, STRING],
+        Kinds::BOOL,
+        |arguments, _| {
+            boolean(args::text(arguments, 0)?.contains(any_of(args::text(arguments, 1)?)))
+        },
+    ),
+    function("Count", &[STRING, STRING], Kinds::INT, count),
+    function("Fields", &[STRING], Kinds::LIST, |arguments, _| {
+        strings(args::text(arguments, 0)?.split_whitespace())
     }),
-    function("ContainsAny", &[STRING, STRING], B, |a, _| {
-        boolean(args::text(a, 0)?.contains(any_of(args::text(a, 1)?)))
+    function(
+        "HasPrefix",
+        &[STRING, STRING],
+        Kinds::BOOL,
+        |arguments, _| boolean(args::text(arguments, 0)?.starts_with(args::text(arguments, 1)?)),
+    ),
+    function(
+        "HasSuffix",
+        &[STRING, STRING],
+        Kinds::BOOL,
+        |arguments, _| boolean(args::text(arguments, 0)?.ends_with(args::text(arguments, 1)?)),
+    ),
+    function("Index", &[STRING, STRING], Kinds::INT, |arguments, _| {
+        position(args::text(arguments, 0)?.find(args::text(arguments, 1)?))
     }),
-    function("Count", &[STRING, STRING], I, count),
-    function("Fields", &[STRING], L, |a, _| {
-        strings(args::text(a, 0)?.split_whitespace())
+    function("IndexAny", &[STRING, STRING], Kinds::INT, |arguments, _| {
+        position(args::text(arguments, 0)?.find(any_of(args::text(arguments, 1)?)))
     }),
-    function("HasPrefix", &[STRING, STRING], B, |a, _| {
-        boolean(args::text(a, 0)?.starts_with(args::text(a, 1)?))
-    }),
-    function("HasSuffix", &[STRING, STRING], B, |a, _| {
-        boolean(args::text(a, 0)?.ends_with(args::text(a, 1)?))
-    }),
-    function("Index", &[STRING, STRING], I, |a, _| {
-        position(args::text(a, 0)?.find(args::text(a, 1)?))
-    }),
-    function("IndexAny", &[STRING, STRING], I, |a, _| {
-        position(args::text(a, 0)?.find(any_of(args::text(a, 1)?)))
-    }),
-    function("Join", &[LIST, STRING], S, |a, host| {
-        let parts = args::texts(a, 0)?;
-        let separator = args::text(a, 1)?;
+    function("Join", &[LIST, STRING], Kinds::STRING, |arguments, host| {
+        let parts = args::texts(arguments, 0)?;
+        let separator = args::text(arguments, 1)?;
         let size = parts.iter().map(|part| part.len() + separator.len()).sum();
         args::check_size(host, size)?;
         string(parts.join(separator))
     }),
-    function("LastIndex", &[STRING, STRING], I, |a, _| {
-        position(args::text(a, 0)?.rfind(args::text(a, 1)?))
+    function(
+        "LastIndex",
+        &[STRING, STRING],
+        Kinds::INT,
+        |arguments, _| position(args::text(arguments, 0)?.rfind(args::text(arguments, 1)?)),
+    ),
+    function(
+        "LastIndexAny",
+        &[STRING, STRING],
+        Kinds::INT,
+        |arguments, _| position(args::text(arguments, 0)?.rfind(any_of(args::text(arguments, 1)?))),
+    ),
+    function("MaxRunes", &[STRING, INT], Kinds::BOOL, |arguments, _| {
+        boolean(character_count(arguments)? <= args::integer(arguments, 1)?)
     }),
-    function("LastIndexAny", &[STRING, STRING], I, |a, _| {
-        position(args::text(a, 0)?.rfind(any_of(args::text(a, 1)?)))
+    function("MinRunes", &[STRING, INT], Kinds::BOOL, |arguments, _| {
+        boolean(character_count(arguments)? >= args::integer(arguments, 1)?)
     }),
-    function("MaxRunes", &[STRING, INT], B, |a, _| {
-        boolean(characters(a)? <= args::integer(a, 1)?)
-    }),
-    function("MinRunes", &[STRING, INT], B, |a, _| {
-        boolean(characters(a)? >= args::integer(a, 1)?)
-    }),
-    function("Repeat", &[STRING, INT], S, repeat),
-    function("Replace", &[STRING, STRING, STRING, INT], S, replace),
-    function("Runes", &[STRING], L, |a, _| {
+    function("Repeat", &[STRING, INT], Kinds::STRING, repeat),
+    function(
+        "Replace",
+        &[STRING, STRING, STRING, INT],
+        Kinds::STRING,
+        replace,
+    ),
+    function("Runes", &[STRING], Kinds::LIST, |arguments, _| {
         Ok(Value::List(
-            args::text(a, 0)?
+            args::text(arguments, 0)?
                 .chars()
                 .map(|c| Value::integer(i64::from(u32::from(c))))
                 .collect(),
         ))
     }),
-    function("SliceRunes", &[STRING, INT, INT], S, slice_runes),
-    function("Split", &[STRING, STRING], L, |a, _| {
-        strings(split(args::text(a, 0)?, args::text(a, 1)?, -1, false))
-    }),
-    function("SplitAfter", &[STRING, STRING], L, |a, _| {
-        strings(split(args::text(a, 0)?, args::text(a, 1)?, -1, true))
-    }),
-    function("SplitAfterN", &[STRING, STRING, INT], L, |a, _| {
+    function(
+        "SliceRunes",
+        &[STRING, INT, INT],
+        Kinds::STRING,
+        slice_runes,
+    ),
+    function("Split", &[STRING, STRING], Kinds::LIST, |arguments, _| {
         strings(split(
-            args::text(a, 0)?,
-            args::text(a, 1)?,
-            args::integer(a, 2)?,
-            true,
-        ))
-    }),
-    function("SplitN", &[STRING, STRING, INT], L, |a, _| {
-        strings(split(
-            args::text(a, 0)?,
-            args::text(a, 1)?,
-            args::integer(a, 2)?,
+            args::text(arguments, 0)?,
+            args::text(arguments, 1)?,
+            -1,
             false,
         ))
     }),
-    function("ToCamel", &[STRING], S, |a, _| {
-        string(map_word_initials(args::text(a, 0)?, |c| {
+    function(
+        "SplitAfter",
+        &[STRING, STRING],
+        Kinds::LIST,
+        |arguments, _| {
+            strings(split(
+                args::text(arguments, 0)?,
+                args::text(arguments, 1)?,
+                -1,
+                true,
+            ))
+        },
+    ),
+    function(
+        "SplitAfterN",
+        &[STRING, STRING, INT],
+        Kinds::LIST,
+        |arguments, _| {
+            strings(split(
+                args::text(arguments, 0)?,
+                args::text(arguments, 1)?,
+                args::integer(arguments, 2)?,
+                true,
+            ))
+        },
+    ),
+    function(
+        "SplitN",
+        &[STRING, STRING, INT],
+        Kinds::LIST,
+        |arguments, _| {
+            strings(split(
+                args::text(arguments, 0)?,
+                args::text(arguments, 1)?,
+                args::integer(arguments, 2)?,
+                false,
+            ))
+        },
+    ),
+    function("ToCamel", &[STRING], Kinds::STRING, |arguments, _| {
+        string(map_word_initials(args::text(arguments, 0)?, |c| {
             simple_case(c, c.to_lowercase())
         }))
     }),
-    function("ToLower", &[STRING], S, |a, _| {
+    function("ToLower", &[STRING], Kinds::STRING, |arguments, _| {
         string(
-            args::text(a, 0)?
+            args::text(arguments, 0)?
                 .chars()
                 .map(lower_case)
                 .collect::<String>(),
         )
     }),
-    function("ToTitle", &[STRING], S, |a, _| {
-        string(map_word_initials(args::text(a, 0)?, title_case))
+    function("ToTitle", &[STRING], Kinds::STRING, |arguments, _| {
+        string(map_word_initials(args::text(arguments, 0)?, title_case))
     }),
-    function("ToUpper", &[STRING], S, |a, _| {
+    function("ToUpper", &[STRING], Kinds::STRING, |arguments, _| {
         string(
-            args::text(a, 0)?
+            args::text(arguments, 0)?
                 .chars()
                 .map(upper_case)
                 .collect::<String>(),
         )
     }),
-    function("Trim", &[STRING, STRING], S, |a, _| {
-        string(args::text(a, 0)?.trim_matches(any_of(args::text(a, 1)?)))
+    function("Trim", &[STRING, STRING], Kinds::STRING, |arguments, _| {
+        string(args::text(arguments, 0)?.trim_matches(any_of(args::text(arguments, 1)?)))
     }),
-    function("TrimLeft", &[STRING, STRING], S, |a, _| {
-        string(args::text(a, 0)?.trim_start_matches(any_of(args::text(a, 1)?)))
+    function(
+        "TrimLeft",
+        &[STRING, STRING],
+        Kinds::STRING,
+        |arguments, _| {
+            string(args::text(arguments, 0)?.trim_start_matches(any_of(args::text(arguments, 1)?)))
+        },
+    ),
+    function(
+        "TrimPrefix",
+        &[STRING, STRING],
+        Kinds::STRING,
+        |arguments, _| {
+            let text = args::text(arguments, 0)?;
+            string(text.strip_prefix(args::text(arguments, 1)?).unwrap_or(text))
+        },
+    ),
+    function(
+        "TrimRight",
+        &[STRING, STRING],
+        Kinds::STRING,
+        |arguments, _| {
+            string(args::text(arguments, 0)?.trim_end_matches(any_of(args::text(arguments, 1)?)))
+        },
+    ),
+    function("TrimSpace", &[STRING], Kinds::STRING, |arguments, _| {
+        string(args::text(arguments, 0)?.trim())
     }),
-    function("TrimPrefix", &[STRING, STRING], S, |a, _| {
-        let text = args::text(a, 0)?;
-        string(text.strip_prefix(args::text(a, 1)?).unwrap_or(text))
-    }),
-    function("TrimRight", &[STRING, STRING], S, |a, _| {
-        string(args::text(a, 0)?.trim_end_matches(any_of(args::text(a, 1)?)))
-    }),
-    function("TrimSpace", &[STRING], S, |a, _| {
-        string(args::text(a, 0)?.trim())
-    }),
-    function("TrimSuffix", &[STRING, STRING], S, |a, _| {
-        let text = args::text(a, 0)?;
-        string(text.strip_suffix(args::text(a, 1)?).unwrap_or(text))
-    }),
+    function(
+        "TrimSuffix",
+        &[STRING, STRING],
+        Kinds::STRING,
+        |arguments, _| {
+            let text = args::text(arguments, 0)?;
+            string(text.strip_suffix(args::text(arguments, 1)?).unwrap_or(text))
+        },
+    ),
 ];
 
 pub(super) static STRINGS: Package = Package {
@@ -212,8 +282,8 @@ fn position(at: Option<usize>) -> Result {
     int(at.map_or(-1, |at| at as i64))
 }
 
-fn characters(a: &[Value]) -> Result<i64> {
-    Ok(args::text(a, 0)?.chars().count() as i64)
+fn character_count(arguments: &[Value]) -> Result<i64> {
+    Ok(args::text(arguments, 0)?.chars().count() as i64)
 }
 
 /// Checks slice bounds against `length`.
@@ -224,21 +294,29 @@ pub(super) fn range(start: i64, end: i64, length: usize) -> Result<std::ops::Ran
     }
 }
 
-fn byte_at(a: &[Value], _: &mut dyn Host) -> Result {
-    let at = usize::try_from(args::integer(a, 1)?).ok();
-    let byte = at.and_then(|at| args::bytes(a, 0).ok()?.get(at).copied());
+fn byte_at(arguments: &[Value], _: &mut dyn Host) -> Result {
+    let at = usize::try_from(args::integer(arguments, 1)?).ok();
+    let byte = at.and_then(|at| args::bytes(arguments, 0).ok()?.get(at).copied());
     int(byte.ok_or_else(|| Failure::eval("index out of range"))?)
 }
 
-fn byte_slice(a: &[Value], _: &mut dyn Host) -> Result {
-    let bytes = args::bytes(a, 0)?;
-    let range = range(args::integer(a, 1)?, args::integer(a, 2)?, bytes.len())?;
+fn byte_slice(arguments: &[Value], _: &mut dyn Host) -> Result {
+    let bytes = args::bytes(arguments, 0)?;
+    let range = range(
+        args::integer(arguments, 1)?,
+        args::integer(arguments, 2)?,
+        bytes.len(),
+    )?;
     Ok(Value::Bytes(bytes.get(range).unwrap_or(&[]).into()))
 }
 
-fn slice_runes(a: &[Value], _: &mut dyn Host) -> Result {
-    let characters: Vec<char> = args::text(a, 0)?.chars().collect();
-    let range = range(args::integer(a, 1)?, args::integer(a, 2)?, characters.len())?;
+fn slice_runes(arguments: &[Value], _: &mut dyn Host) -> Result {
+    let characters: Vec<char> = args::text(arguments, 0)?.chars().collect();
+    let range = range(
+        args::integer(arguments, 1)?,
+        args::integer(arguments, 2)?,
+        characters.len(),
+    )?;
     string(
         characters
             .get(range)
@@ -248,18 +326,18 @@ fn slice_runes(a: &[Value], _: &mut dyn Host) -> Result {
     )
 }
 
-fn count(a: &[Value], _: &mut dyn Host) -> Result {
-    let text = args::text(a, 0)?;
-    let part = args::text(a, 1)?;
+fn count(arguments: &[Value], _: &mut dyn Host) -> Result {
+    let text = args::text(arguments, 0)?;
+    let part = args::text(arguments, 1)?;
     if part.is_empty() {
         return int(text.chars().count() as i64 + 1);
     }
     int(text.matches(part).count() as i64)
 }
 
-fn repeat(a: &[Value], host: &mut dyn Host) -> Result {
-    let text = args::text(a, 0)?;
-    let count = args::integer(a, 1)?;
+fn repeat(arguments: &[Value], host: &mut dyn Host) -> Result {
+    let text = args::text(arguments, 0)?;
+    let count = args::integer(arguments, 1)?;
     if count < 0 {
         return Err(Failure::eval("negative count"));
     }
@@ -274,11 +352,11 @@ fn repeat(a: &[Value], host: &mut dyn Host) -> Result {
 }
 
 /// `strings.Replace(text, old, new, limit)`. A negative limit replaces every occurrence.
-fn replace(a: &[Value], host: &mut dyn Host) -> Result {
-    let text = args::text(a, 0)?;
-    let old = args::text(a, 1)?;
-    let new = args::text(a, 2)?;
-    let limit = usize::try_from(args::integer(a, 3)?).unwrap_or(usize::MAX);
+fn replace(arguments: &[Value], host: &mut dyn Host) -> Result {
+    let text = args::text(arguments, 0)?;
+    let old = args::text(arguments, 1)?;
+    let new = args::text(arguments, 2)?;
+    let limit = usize::try_from(args::integer(arguments, 3)?).unwrap_or(usize::MAX);
     args::check_size(
         host,
         text.len() + (text.len() + 1).min(limit).saturating_mul(new.len()),

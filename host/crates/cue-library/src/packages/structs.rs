@@ -5,8 +5,8 @@ use crate::builtin::{Failure, Function, Host, Package};
 use crate::{Kinds, Value};
 
 const FUNCTIONS: &[Function] = &[
-    function("MaxFields", &[STRUCTS, INT], Kinds::BOOL, maximum),
-    function("MinFields", &[STRUCTS, INT], Kinds::BOOL, minimum),
+    function("MaxFields", &[STRUCTS, INT], Kinds::BOOL, max_fields),
+    function("MinFields", &[STRUCTS, INT], Kinds::BOOL, min_fields),
 ];
 
 pub(super) static STRUCT: Package = Package {
@@ -15,17 +15,17 @@ pub(super) static STRUCT: Package = Package {
     source: "",
 };
 
-fn count(a: &[Value]) -> Result<i64> {
-    match args::value(a, 0)? {
+fn count(arguments: &[Value]) -> Result<i64> {
+    match args::value(arguments, 0)? {
         Value::Struct(fields) => Ok(fields.len() as i64),
         _ => Err(Failure::eval("argument 1 is not a struct")),
     }
 }
 
 /// `struct.MinFields(value, count)`
-fn minimum(a: &[Value], host: &mut dyn Host) -> Result {
-    let count = count(a)?;
-    let wanted = args::integer(a, 1)?;
+fn min_fields(arguments: &[Value], host: &mut dyn Host) -> Result {
+    let count = count(arguments)?;
+    let wanted = args::integer(arguments, 1)?;
     if count >= wanted {
         return boolean(true);
     }
@@ -44,9 +44,9 @@ fn minimum(a: &[Value], host: &mut dyn Host) -> Result {
 }
 
 /// `struct.MaxFields(value, count)`
-fn maximum(a: &[Value], host: &mut dyn Host) -> Result {
-    let count = count(a)?;
-    let wanted = args::integer(a, 1)?;
+fn max_fields(arguments: &[Value], host: &mut dyn Host) -> Result {
+    let count = count(arguments)?;
+    let wanted = args::integer(arguments, 1)?;
     args::validator_result(host, count <= wanted, || {
         format!("len(fields) > MaxFields({wanted}) ({count} > {wanted})")
     })

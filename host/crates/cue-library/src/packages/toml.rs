@@ -8,11 +8,11 @@ use crate::encode::toml::encode;
 use crate::{Kinds, data};
 
 const FUNCTIONS: &[Function] = &[
-    function("Marshal", &[ANY], Kinds::STRING, |a, _| {
-        string(encode(args::value(a, 0)?)?)
+    function("Marshal", &[ANY], Kinds::STRING, |arguments, _| {
+        string(encode(args::value(arguments, 0)?)?)
     }),
-    function("Unmarshal", &[BYTES], Kinds::TOP, |a, _| {
-        args::decoded(data::decode(Format::Toml, args::bytes(a, 0)?))
+    function("Unmarshal", &[BYTES], Kinds::TOP, |arguments, _| {
+        args::decoded(data::decode(Format::Toml, args::bytes(arguments, 0)?))
     }),
 ];
 

@@ -7,35 +7,35 @@ use super::arguments::{self as args, BYTES, INT, Result, STRING, boolean, functi
 use crate::builtin::{Failure, Function, Host, Package};
 use crate::{Kinds, Value};
 
-const S: Kinds = Kinds::STRING;
-const I: Kinds = Kinds::INT;
-
 const FUNCTIONS: &[Function] = &[
-    function("FromInt", &[INT], S, from_int),
-    function("MD5", &[STRING, BYTES], S, |a, _| {
-        name_based::<md5::Md5>(a, 3)
+    function("FromInt", &[INT], Kinds::STRING, from_int),
+    function("MD5", &[STRING, BYTES], Kinds::STRING, |arguments, _| {
+        name_based::<md5::Md5>(arguments, 3)
     }),
-    function("Parse", &[STRING], S, |a, _| {
-        string(text(parse(args::text(a, 0)?)?))
+    function("Parse", &[STRING], Kinds::STRING, |arguments, _| {
+        string(text(parse(args::text(arguments, 0)?)?))
     }),
-    function("SHA1", &[STRING, BYTES], S, |a, _| {
-        name_based::<sha1::Sha1>(a, 5)
+    function("SHA1", &[STRING, BYTES], Kinds::STRING, |arguments, _| {
+        name_based::<sha1::Sha1>(arguments, 5)
     }),
-    function("ToInt", &[STRING], I, |a, _| {
+    function("ToInt", &[STRING], Kinds::INT, |arguments, _| {
         // Reads the string's own bytes, not the parsed UUID, as a big-endian integer.
         int(BigInt::from_bytes_be(
             Sign::Plus,
-            args::text(a, 0)?.as_bytes(),
+            args::text(arguments, 0)?.as_bytes(),
         ))
     }),
-    function("URN", &[STRING], S, |a, _| {
-        string(format!("urn:uuid:{}", text(parse(args::text(a, 0)?)?)))
+    function("URN", &[STRING], Kinds::STRING, |arguments, _| {
+        string(format!(
+            "urn:uuid:{}",
+            text(parse(args::text(arguments, 0)?)?)
+        ))
     }),
-    function("Valid", &[STRING], Kinds::BOOL, |a, _| {
-        parse(args::text(a, 0)?).and_then(|_| boolean(true))
+    function("Valid", &[STRING], Kinds::BOOL, |arguments, _| {
+        parse(args::text(arguments, 0)?).and_then(|_| boolean(true))
     }),
-    function("Variant", &[STRING], I, |a, _| {
-        let [.., byte, _, _, _, _, _, _, _] = parse(args::text(a, 0)?)?;
+    function("Variant", &[STRING], Kinds::INT, |arguments, _| {
+        let [.., byte, _, _, _, _, _, _, _] = parse(args::text(arguments, 0)?)?;
         int(match byte {
             byte if byte & 0xc0 == 0x80 => 1,
             byte if byte & 0xe0 == 0xc0 => 3,
@@ -43,8 +43,8 @@ const FUNCTIONS: &[Function] = &[
             _ => 2,
         })
     }),
-    function("Version", &[STRING], I, |a, _| {
-        let [_, _, _, _, _, _, byte, ..] = parse(args::text(a, 0)?)?;
+    function("Version", &[STRING], Kinds::INT, |arguments, _| {
+        let [_, _, _, _, _, _, byte, ..] = parse(args::text(arguments, 0)?)?;
         int(i64::from(byte >> 4))
     }),
 ];
@@ -123,8 +123,8 @@ fn text(bytes: [u8; 16]) -> String {
     out
 }
 
-fn from_int(a: &[Value], _: &mut dyn Host) -> Result {
-    let number: BigUint = args::big(a, 0)?.magnitude().clone();
+fn from_int(arguments: &[Value], _: &mut dyn Host) -> Result {
+    let number: BigUint = args::big(arguments, 0)?.magnitude().clone();
     let bytes = number.to_bytes_be();
     let mut out = [0; 16];
     let start = out
@@ -138,11 +138,11 @@ fn from_int(a: &[Value], _: &mut dyn Host) -> Result {
 }
 
 /// A name-based UUID (version 3 or 5) from a namespace and a name.
-fn name_based<D: Digest>(a: &[Value], version: u8) -> Result {
-    let space = parse(args::text(a, 0)?)?;
+fn name_based<D: Digest>(arguments: &[Value], version: u8) -> Result {
+    let space = parse(args::text(arguments, 0)?)?;
     let hash = D::new()
         .chain_update(space)
-        .chain_update(args::bytes(a, 1)?)
+        .chain_update(args::bytes(arguments, 1)?)
         .finalize();
     let mut out = [0; 16];
     for (slot, byte) in out.iter_mut().zip(hash) {

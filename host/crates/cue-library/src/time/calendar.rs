@@ -29,7 +29,7 @@ impl DateTime {
         let wrapped = (i128::from(seconds) + BEFORE_1970).rem_euclid(1 << 64) - BEFORE_1970;
         let days = wrapped.div_euclid(i128::from(SECONDS_OF_DAY));
         let rest = wrapped.rem_euclid(i128::from(SECONDS_OF_DAY));
-        let (year, month, day) = civil(days);
+        let (year, month, day) = civil_date(days);
         let rest = rest as i64;
         Self {
             year,
@@ -45,7 +45,7 @@ impl DateTime {
 
     /// Unix time in seconds.
     pub(crate) fn unix(&self) -> i64 {
-        let days = days(self.year, self.month, self.day);
+        let days = days_since_epoch(self.year, self.month, self.day);
         days * SECONDS_OF_DAY + self.hour * 3_600 + self.minute * 60 + self.second - self.offset
     }
 
@@ -56,17 +56,17 @@ impl DateTime {
 
     /// The day of the week, Sunday is 0.
     pub(crate) fn weekday(&self) -> usize {
-        (days(self.year, self.month, self.day) + 4).rem_euclid(7) as usize
+        (days_since_epoch(self.year, self.month, self.day) + 4).rem_euclid(7) as usize
     }
 
     /// The day of the year, from 1.
     pub(crate) fn day_of_year(&self) -> i64 {
-        days(self.year, self.month, self.day) - days(self.year, 1, 1) + 1
+        days_since_epoch(self.year, self.month, self.day) - days_since_epoch(self.year, 1, 1) + 1
     }
 }
 
 /// Days from 1970-01-01 to a date.
-fn days(year: i64, month: i64, day: i64) -> i64 {
+fn days_since_epoch(year: i64, month: i64, day: i64) -> i64 {
     // Start the year in March, so that the leap day comes last.
     let (year, month) = if month > 2 {
         (year, month - 3)
@@ -80,7 +80,7 @@ fn days(year: i64, month: i64, day: i64) -> i64 {
 }
 
 /// The year, month and day that is `days` after 1970-01-01.
-fn civil(days: i128) -> (i64, i64, i64) {
+fn civil_date(days: i128) -> (i64, i64, i64) {
     let days = days + 719_468;
     let era = days.div_euclid(146_097) as i64;
     let of_era = days.rem_euclid(146_097) as i64;

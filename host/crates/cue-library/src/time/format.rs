@@ -22,17 +22,17 @@ pub(crate) fn format(stamp: &DateTime, layout: &str) -> String {
 /// Appends the part of `stamp` that one element of a layout stands for.
 fn write(out: &mut String, stamp: &DateTime, element: Element) {
     match element {
-        Element::ShortYear => number(out, stamp.year.max(0) % 100, 2),
-        Element::LongYear => number(out, stamp.year, 4),
+        Element::ShortYear => write_number(out, stamp.year.max(0) % 100, 2),
+        Element::LongYear => write_number(out, stamp.year, 4),
         Element::LongMonth => out.push_str(month(stamp)),
         Element::ShortMonth => out.push_str(short(month(stamp))),
-        Element::Month(pad) => padded(out, stamp.month, pad, 2),
+        Element::Month(pad) => write_padded(out, stamp.month, pad, 2),
         Element::LongWeekDay => out.push_str(week_day(stamp)),
         Element::ShortWeekDay => out.push_str(short(week_day(stamp))),
-        Element::Day(pad) => padded(out, stamp.day, pad, 2),
-        Element::YearDay(pad) => padded(out, stamp.day_of_year(), pad, 3),
-        Element::Hour => number(out, stamp.hour, 2),
-        Element::Hour12(pad) => padded(
+        Element::Day(pad) => write_padded(out, stamp.day, pad, 2),
+        Element::YearDay(pad) => write_padded(out, stamp.day_of_year(), pad, 3),
+        Element::Hour => write_number(out, stamp.hour, 2),
+        Element::Hour12(pad) => write_padded(
             out,
             if stamp.hour % 12 == 0 {
                 12
@@ -42,8 +42,8 @@ fn write(out: &mut String, stamp: &DateTime, element: Element) {
             pad,
             2,
         ),
-        Element::Minute(pad) => padded(out, stamp.minute, pad, 2),
-        Element::Second(pad) => padded(out, stamp.second, pad, 2),
+        Element::Minute(pad) => write_padded(out, stamp.minute, pad, 2),
+        Element::Second(pad) => write_padded(out, stamp.second, pad, 2),
         Element::Meridiem { capitals } => out.push_str(match (stamp.hour >= 12, capitals) {
             (true, true) => "PM",
             (true, false) => "pm",
@@ -51,7 +51,7 @@ fn write(out: &mut String, stamp: &DateTime, element: Element) {
             (false, false) => "am",
         }),
         Element::Zone if stamp.offset == 0 => out.push_str("UTC"),
-        Element::Zone => offset(
+        Element::Zone => write_offset(
             out,
             stamp.offset,
             Offset {
@@ -60,12 +60,12 @@ fn write(out: &mut String, stamp: &DateTime, element: Element) {
                 parts: 2,
             },
         ),
-        Element::Offset(form) => offset(out, stamp.offset, form),
+        Element::Offset(form) => write_offset(out, stamp.offset, form),
         Element::Fraction {
             digits,
             trim,
             separator,
-        } => fraction(out, stamp.nanosecond, digits, trim, separator),
+        } => write_fraction(out, stamp.nanosecond, digits, trim, separator),
     }
 }
 
@@ -80,23 +80,23 @@ fn week_day(stamp: &DateTime) -> &'static str {
     WEEK_DAYS.get(stamp.weekday()).copied().unwrap_or("")
 }
 
-fn number(out: &mut String, value: i64, width: usize) {
+fn write_number(out: &mut String, value: i64, width: usize) {
     if value < 0 {
         out.push('-');
     }
     out.push_str(&format!("{:0width$}", value.unsigned_abs()));
 }
 
-fn padded(out: &mut String, value: i64, pad: Pad, width: usize) {
+fn write_padded(out: &mut String, value: i64, pad: Pad, width: usize) {
     match pad {
-        Pad::None => number(out, value, 0),
-        Pad::Zero => number(out, value, width),
+        Pad::None => write_number(out, value, 0),
+        Pad::Zero => write_number(out, value, width),
         Pad::Blank => out.push_str(&format!("{value:width$}")),
     }
 }
 
 /// Appends a UTC offset of `seconds`, such as `+01:00` or `Z`.
-fn offset(out: &mut String, seconds: i64, form: Offset) {
+fn write_offset(out: &mut String, seconds: i64, form: Offset) {
     if form.zulu && seconds == 0 {
         out.push('Z');
         return;
@@ -113,13 +113,13 @@ fn offset(out: &mut String, seconds: i64, form: Offset) {
         if part > 1 && form.colon {
             out.push(':');
         }
-        number(out, value, 2);
+        write_number(out, value, 2);
     }
 }
 
 /// Appends the separator and up to `digits` digits of a second. With `trim`, trailing zeros are
 /// dropped, and so is the separator if no digit remains.
-fn fraction(out: &mut String, nanosecond: i64, digits: usize, trim: bool, separator: u8) {
+fn write_fraction(out: &mut String, nanosecond: i64, digits: usize, trim: bool, separator: u8) {
     if trim && nanosecond == 0 {
         return;
     }

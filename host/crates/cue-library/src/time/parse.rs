@@ -139,11 +139,11 @@ impl<'t> TimeReader<'t> {
         Some(taken)
     }
 
-    fn digit(&self, at: usize) -> bool {
+    fn is_digit_at(&self, at: usize) -> bool {
         self.rest.get(at).is_some_and(u8::is_ascii_digit)
     }
 
-    fn blank(&mut self) {
+    fn skip_one_space(&mut self) {
         if let [b' ', rest @ ..] = self.rest {
             self.rest = rest;
         }
@@ -156,8 +156,8 @@ impl<'t> TimeReader<'t> {
                 if self.rest.first().is_some_and(|byte| *byte != b' ') {
                     return None;
                 }
-                prefix = trim(prefix);
-                self.rest = trim(self.rest);
+                prefix = trim_leading_spaces(prefix);
+                self.rest = trim_leading_spaces(self.rest);
                 continue;
             }
             match self.rest {
@@ -175,23 +175,23 @@ impl<'t> TimeReader<'t> {
     }
 
     fn digits(&mut self, maximum: usize, minimum: usize) -> Option<i64> {
-        let count = (0..maximum).take_while(|at| self.digit(*at)).count();
+        let count = (0..maximum).take_while(|at| self.is_digit_at(*at)).count();
         if count < minimum {
             return None;
         }
-        Some(value(self.take(count)?))
+        Some(decimal_value(self.take(count)?))
     }
 
     /// Reads one of `names`, ignoring case, and returns its index. `spelling` may abbreviate each
     /// name.
-    fn name(&mut self, names: &[&str], length: fn(&str) -> &str) -> Option<i64> {
+    fn name(&mut self, names: &[&str], spelling: fn(&str) -> &str) -> Option<i64> {
         let matches = |name: &&str| {
             self.rest
-                .get(..length(name).len())
-                .is_some_and(|text| text.eq_ignore_ascii_case(length(name).as_bytes()))
+                .get(..spelling(name).len())
+                .is_some_and(|text| text.eq_ignore_ascii_case(spelling(name).as_bytes()))
         };
         let at = names.iter().position(matches)?;
-        self.take(length(names.get(at)?).len())?;
+        self.take(spelling(names.get(at)?).len())?;
         Some(at as i64)
     }
 
@@ -211,14 +211,14 @@ impl<'t> TimeReader<'t> {
             Element::LongWeekDay => drop(self.name(&WEEK_DAYS, |name| name)?),
             Element::Day(pad) => {
                 if pad == Pad::Blank {
-                    self.blank();
+                    self.skip_one_space();
                 }
                 parts.day = Some(self.number(pad == Pad::Zero)?);
             }
             Element::YearDay(pad) => {
                 if pad == Pad::Blank {
-                    self.blank();
-                    self.blank();
+                    self.skip_one_space();
+                    self.skip_one_space();
                 }
                 parts.year_day = Some(self.digits(3, if pad == Pad::Zero { 3 } else { 1 })?);
             }
@@ -258,7 +258,7 @@ impl<'t> TimeReader<'t> {
                     parts.utc = true;
                     self.take(3)?;
                 } else {
-                    self.take(zone_name(self.rest)?)?;
+                    self.take(zone_name_length(self.rest)?)?;
                 }
             }
             Element::Fraction {
@@ -279,7 +279,7 @@ impl<'t> TimeReader<'t> {
     }
 
     fn fraction_follows(&self) -> bool {
-        matches!(self.rest.first(), Some(b'.' | b',')) && self.digit(1)
+        matches!(self.rest.first(), Some(b'.' | b',')) && self.is_digit_at(1)
     }
 
     /// Parses fractional seconds, including the separator, into nanoseconds.
@@ -321,12 +321,12 @@ impl<'t> TimeReader<'t> {
     }
 }
 
-fn trim(text: &[u8]) -> &[u8] {
+fn trim_leading_spaces(text: &[u8]) -> &[u8] {
     text.get(text.iter().take_while(|byte| **byte == b' ').count()..)
         .unwrap_or(&[])
 }
 
-fn value(digits: &[u8]) -> i64 {
+fn decimal_value(digits: &[u8]) -> i64 {
     digits
         .iter()
         .fold(0, |value, digit| value * 10 + i64::from(digit - b'0'))
@@ -339,11 +339,11 @@ fn nanoseconds(text: &[u8]) -> Option<i64> {
     if !matches!(separator, b'.' | b',') || !digits.iter().all(u8::is_ascii_digit) {
         return None;
     }
-    Some(value(digits) * 10_i64.pow(9 - digits.len() as u32))
+    Some(decimal_value(digits) * 10_i64.pow(9 - digits.len() as u32))
 }
 
 /// The length of the zone abbreviation at the start of `text`.
-fn zone_name(text: &[u8]) -> Option<usize> {
+fn zone_name_length(text: &[u8]) -> Option<usize> {
     if text.starts_with(b"ChST") || text.starts_with(b"MeST") {
         return Some(4);
     }

@@ -254,7 +254,7 @@ impl Cidr {
 
     /// Builds an address by combining each byte of the block's address with the same byte of its
     /// mask.
-    fn map(&self, combine: fn(u8, u8) -> u8) -> Address {
+    fn combine_with_mask(&self, combine: fn(u8, u8) -> u8) -> Address {
         let bytes: Vec<u8> = self
             .address
             .bytes()
@@ -266,15 +266,15 @@ impl Cidr {
     }
 
     pub(super) fn mask(&self) -> Address {
-        self.map(|_, mask| mask)
+        self.combine_with_mask(|_, mask| mask)
     }
 
     pub(super) fn first(&self) -> Address {
-        self.map(|byte, mask| byte & mask)
+        self.combine_with_mask(|byte, mask| byte & mask)
     }
 
     pub(super) fn last(&self) -> Address {
-        self.map(|byte, mask| byte | !mask)
+        self.combine_with_mask(|byte, mask| byte | !mask)
     }
 
     pub(super) fn contains(&self, address: &Address) -> bool {

@@ -6,13 +6,13 @@ use crate::Value;
 use crate::builtin::{Failure, Host};
 
 /// Joins to `host:port`, or `[host]:port` for IPv6.
-pub(super) fn join(a: &[Value], _: &mut dyn Host) -> Result {
-    let host = match args::value(a, 0)? {
+pub(super) fn join(arguments: &[Value], _: &mut dyn Host) -> Result {
+    let host = match args::value(arguments, 0)? {
         list @ Value::List(_) => Address::of(list)?.to_string(),
         other => text(other, "host")?,
     };
-    let port = match args::value(a, 1)? {
-        Value::Number(_) => args::integer(a, 1)?.to_string(),
+    let port = match args::value(arguments, 1)? {
+        Value::Number(_) => args::integer(arguments, 1)?.to_string(),
         other => text(other, "port")?,
     };
     string(if host.contains(':') {

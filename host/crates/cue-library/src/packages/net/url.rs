@@ -41,7 +41,7 @@ pub(super) fn escape(text: &str, part: UrlComponent) -> String {
     out
 }
 
-fn digit(byte: Option<&u8>) -> Option<u8> {
+fn hex_digit(byte: Option<&u8>) -> Option<u8> {
     char::from(*byte?).to_digit(16).map(|digit| digit as u8)
 }
 
@@ -53,8 +53,8 @@ pub(super) fn unescape(text: &str, part: UrlComponent) -> Result<String> {
     while let Some(byte) = bytes.get(at) {
         match byte {
             b'%' => {
-                let high = digit(bytes.get(at + 1));
-                let low = digit(bytes.get(at + 2));
+                let high = hex_digit(bytes.get(at + 1));
+                let low = hex_digit(bytes.get(at + 2));
                 let value = high.zip(low).map(|(high, low)| high << 4 | low);
                 let allowed = |value: &u8| match part {
                     UrlComponent::Host => *value >= 0x80 || *value == b'%',
@@ -184,7 +184,7 @@ fn check_host(host: &str) -> Result<()> {
                 .split_once('[')
                 .and_then(|(_, rest)| rest.rsplit_once(']'))
                 .ok_or_else(|| Failure::eval("missing ']' in host"))?;
-            port(after)?;
+            check_port(after)?;
             let (address, zone) = literal.split_at(literal.find("%25").unwrap_or(literal.len()));
             let address = Address::parse(
                 &(unescape(address, UrlComponent::Host)? + &unescape(zone, UrlComponent::Zone)?),
@@ -198,7 +198,7 @@ fn check_host(host: &str) -> Result<()> {
         Some(_) => Err(Failure::eval("invalid IP-literal")),
         None => {
             if let Some(colon) = host.rfind(':') {
-                port(host.get(colon..).unwrap_or(""))?;
+                check_port(host.get(colon..).unwrap_or(""))?;
             }
             unescape(host, UrlComponent::Host).map(drop)
         }

@@ -1,7 +1,7 @@
 //! Glob patterns: `*`, `?`, `[a-z]` and, except on Windows, `\` escapes.
 
 use super::super::arguments::Result;
-use super::system::{Paths, System};
+use super::system::{OperatingSystem, PathSyntax};
 use crate::builtin::Failure;
 
 /// A pattern element that matches one character.
@@ -17,7 +17,7 @@ enum CharMatcher {
 }
 
 /// Whether a pattern matches a whole name.
-pub(super) fn matches(pattern: &str, name: &str, paths: Paths) -> Result<bool> {
+pub(super) fn matches(pattern: &str, name: &str, paths: PathSyntax) -> Result<bool> {
     let pieces = parse(pattern, paths)?;
     let name: Vec<char> = name.chars().collect();
     let separator = paths.separator();
@@ -77,10 +77,10 @@ fn accepts(step: &CharMatcher, c: char, separator: char) -> bool {
 }
 
 /// Splits a pattern into chunks at each `*`. The flag is true if a star precedes the chunk.
-fn parse(pattern: &str, paths: Paths) -> Result<Vec<(bool, Vec<CharMatcher>)>> {
+fn parse(pattern: &str, paths: PathSyntax) -> Result<Vec<(bool, Vec<CharMatcher>)>> {
     let mut pieces = vec![(false, Vec::new())];
     let mut characters = pattern.chars().peekable();
-    let escapes = paths.0 != System::Windows;
+    let escapes = paths.0 != OperatingSystem::Windows;
     while let Some(c) = characters.next() {
         let step = match c {
             '*' if characters.peek() == Some(&'*') => {

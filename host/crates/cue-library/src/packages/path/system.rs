@@ -7,7 +7,7 @@ use crate::builtin::Failure;
 
 /// An operating system family.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum System {
+pub(super) enum OperatingSystem {
     Unix,
     Windows,
     Plan9,
@@ -39,7 +39,7 @@ const DEVICES: &[&str] = &[
     "COM9", "LPT1", "LPT2", "LPT3", "LPT4", "LPT5", "LPT6", "LPT7", "LPT8", "LPT9",
 ];
 
-impl System {
+impl OperatingSystem {
     pub(super) fn named(name: &str) -> Result<Self> {
         match name {
             "windows" => Ok(Self::Windows),
@@ -52,24 +52,24 @@ impl System {
 
 /// Path operations for one operating system.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Paths(pub(super) System);
+pub(super) struct PathSyntax(pub(super) OperatingSystem);
 
-impl Paths {
-    fn windows(self) -> bool {
-        self.0 == System::Windows
+impl PathSyntax {
+    fn is_windows(self) -> bool {
+        self.0 == OperatingSystem::Windows
     }
 
     pub(super) fn separator(self) -> char {
-        if self.windows() { '\\' } else { '/' }
+        if self.is_windows() { '\\' } else { '/' }
     }
 
-    fn separates(self, c: char) -> bool {
-        c == '/' || c == '\\' && self.windows()
+    fn is_separator(self, c: char) -> bool {
+        c == '/' || c == '\\' && self.is_windows()
     }
 
     /// The length of the leading volume name: `C:` or `\\host\share`.
     fn volume_length(self, path: &str) -> usize {
-        if !self.windows() {
+        if !self.is_windows() {
             return 0;
         }
         let bytes = path.as_bytes();
@@ -112,7 +112,7 @@ impl Paths {
 
     #[expect(clippy::wrong_self_convention, reason = "it is called so in CUE")]
     pub(super) fn from_slash(self, path: &str) -> String {
-        if self.windows() {
+        if self.is_windows() {
             path.replace('/', "\\")
         } else {
             path.to_owned()
@@ -120,7 +120,7 @@ impl Paths {
     }
 
     pub(super) fn to_slash(self, path: &str) -> String {
-        if self.windows() {
+        if self.is_windows() {
             path.replace('\\', "/")
         } else {
             path.to_owned()
@@ -129,9 +129,9 @@ impl Paths {
 
     pub(super) fn is_absolute(self, path: &str) -> bool {
         match self.0 {
-            System::Unix => path.starts_with('/'),
-            System::Plan9 => path.starts_with(['/', '#']),
-            System::Windows => {
+            OperatingSystem::Unix => path.starts_with('/'),
+            OperatingSystem::Plan9 => path.starts_with(['/', '#']),
+            OperatingSystem::Windows => {
                 let (volume, rest) = self.cut_volume(path);
                 DEVICES
                     .iter()
@@ -153,9 +153,9 @@ impl Paths {
             };
         }
 
-        let rooted = rest.starts_with(|c| self.separates(c));
+        let rooted = rest.starts_with(|c| self.is_separator(c));
         let mut parts: Vec<&str> = Vec::new();
-        for part in rest.split(|c| self.separates(c)) {
+        for part in rest.split(|c| self.is_separator(c)) {
             match part {
                 "" | "." => {}
                 ".." if parts.last().is_some_and(|last| *last != "..") => drop(parts.pop()),
@@ -180,7 +180,7 @@ impl Paths {
     /// The length up to and including the last separator, and at least that of the volume name.
     fn directory_length(self, path: &str) -> usize {
         let (volume, rest) = self.cut_volume(path);
-        volume.len() + rest.rfind(|c| self.separates(c)).map_or(0, |at| at + 1)
+        volume.len() + rest.rfind(|c| self.is_separator(c)).map_or(0, |at| at + 1)
     }
 
     /// Splits a path after its last separator, into a directory and a file name.
@@ -190,7 +190,7 @@ impl Paths {
     }
 
     pub(super) fn extension(self, path: &str) -> &str {
-        let file = path.rsplit(|c| self.separates(c)).next().unwrap_or("");
+        let file = path.rsplit(|c| self.is_separator(c)).next().unwrap_or("");
         file.rfind('.').and_then(|at| file.get(at..)).unwrap_or("")
     }
 
@@ -199,9 +199,9 @@ impl Paths {
         if path.is_empty() {
             return ".".to_owned();
         }
-        let stripped = path.trim_end_matches(|c| self.separates(c));
+        let stripped = path.trim_end_matches(|c| self.is_separator(c));
         let (_, rest) = self.cut_volume(stripped);
-        match rest.rsplit(|c| self.separates(c)).next() {
+        match rest.rsplit(|c| self.is_separator(c)).next() {
             Some(file) if !file.is_empty() => file.to_owned(),
             _ => self.separator().to_string(),
         }
@@ -228,9 +228,9 @@ impl Paths {
             return Vec::new();
         }
         match self.0 {
-            System::Unix => path.split(':').map(str::to_owned).collect(),
-            System::Plan9 => path.split('\0').map(str::to_owned).collect(),
-            System::Windows => {
+            OperatingSystem::Unix => path.split(':').map(str::to_owned).collect(),
+            OperatingSystem::Plan9 => path.split('\0').map(str::to_owned).collect(),
+            OperatingSystem::Windows => {
                 // A quoted semicolon is not a separator.
                 let mut quoted = false;
                 let separates = |c: char| {
@@ -254,7 +254,7 @@ impl Paths {
         let Some((head, tail)) = parts.split_first() else {
             return String::new();
         };
-        if !self.windows() {
+        if !self.is_windows() {
             return self.clean(&parts.join(&separator));
         }
 
@@ -295,8 +295,8 @@ impl Paths {
     }
 
     /// Whether two paths are equal, ignoring case on Windows.
-    fn same(self, a: &str, b: &str) -> bool {
-        if !self.windows() {
+    fn is_same_path(self, a: &str, b: &str) -> bool {
+        if !self.is_windows() {
             return a == b;
         }
         a.chars()
@@ -309,7 +309,7 @@ impl Paths {
         let impossible = || Failure::eval(format!("Rel: can't make {to} relative to {from}"));
         let base = self.clean(from);
         let target = self.clean(to);
-        if self.same(&base, &target) {
+        if self.is_same_path(&base, &target) {
             return Ok(".".to_owned());
         }
 
@@ -320,7 +320,7 @@ impl Paths {
         let base = if base == "." { "" } else { base };
         let separator = self.separator();
         if base.starts_with(separator) != target.starts_with(separator)
-            || !self.same(base_volume, target_volume)
+            || !self.is_same_path(base_volume, target_volume)
         {
             return Err(impossible());
         }
@@ -338,7 +338,7 @@ impl Paths {
         let common = base
             .iter()
             .zip(&target)
-            .take_while(|(a, b)| self.same(a, b))
+            .take_while(|(a, b)| self.is_same_path(a, b))
             .count();
         let up: Vec<&String> = base
             .iter()

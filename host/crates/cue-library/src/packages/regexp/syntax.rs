@@ -22,7 +22,7 @@ pub(super) struct Translation {
 
 /// An open group, or the whole pattern.
 #[derive(Clone, Copy, Default)]
-struct Level {
+struct GroupState {
     /// Which of [`FLAGS`] are set.
     flags: [bool; 4],
     /// The highest product of repeat counts in it.
@@ -33,8 +33,8 @@ struct Level {
 struct Translator<'p> {
     rest: &'p str,
     out: Translation,
-    level: Level,
-    outer: Vec<Level>,
+    level: GroupState,
+    outer: Vec<GroupState>,
     /// The product of the repeat counts in what a repetition would apply to, if there is anything.
     operand: Option<u32>,
     written_names: std::collections::HashSet<&'p str>,
@@ -93,13 +93,13 @@ impl<'p> Translator<'p> {
     }
 
     /// Consumes the input through `end`, and returns the text before `end`.
-    fn until(&mut self, end: &str) -> Option<&'p str> {
+    fn take_until(&mut self, end: &str) -> Option<&'p str> {
         let (before, rest) = self.rest.split_once(end)?;
         self.rest = rest;
         Some(before)
     }
 
-    fn has(&self, flag: char) -> bool {
+    fn has_flag(&self, flag: char) -> bool {
         FLAGS
             .into_iter()
             .zip(self.level.flags)
@@ -109,7 +109,7 @@ impl<'p> Translator<'p> {
     /// Writes a repeatable item. If `flag` is set, the item is wrapped in a group that sets the
     /// flag.
     fn atom(&mut self, text: &str, flag: char) {
-        if self.has(flag) {
+        if self.has_flag(flag) {
             self.out.pattern += &format!("(?{flag}:{text})");
         } else {
             self.out.pattern += text;
@@ -146,7 +146,7 @@ impl<'p> Translator<'p> {
         if product > MAXIMUM_REPETITIONS || most.is_some_and(|most| most < least) {
             return Err("invalid repeat count");
         }
-        let lazy = if self.eat("?") == self.has('U') {
+        let lazy = if self.eat("?") == self.has_flag('U') {
             ""
         } else {
             "?"
@@ -187,7 +187,7 @@ impl<'p> Translator<'p> {
             self.class()?;
         } else if self.eat(r"\Q") {
             let quoted = self
-                .until(r"\E")
+                .take_until(r"\E")
                 .unwrap_or_else(|| std::mem::take(&mut self.rest));
             quoted.chars().for_each(|c| self.literal(c.into()));
         } else if let Some(class) = self.escaped_class()? {
@@ -202,13 +202,13 @@ impl<'p> Translator<'p> {
     /// Translates what follows a `(`: the start of a group, or flags for the current group as in
     /// `(?i)`.
     fn group(&mut self) -> Result<()> {
-        let around = self.level;
+        let enclosing = self.level;
         if self.eat("?P<") || self.eat("?<") {
             let is_name = |name: &&str| {
                 !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
             };
             let name = self
-                .until(">")
+                .take_until(">")
                 .filter(is_name)
                 .ok_or("invalid name of a group")?;
             self.out.names.push(Some(name.to_owned()));
@@ -228,7 +228,7 @@ impl<'p> Translator<'p> {
                 _ => return Err("unknown flag or kind of group"),
             }
         }
-        self.outer.push(around);
+        self.outer.push(enclosing);
         self.level.repetitions = 1;
         self.operand = None;
         Ok(())
@@ -251,7 +251,7 @@ impl<'p> Translator<'p> {
     fn class(&mut self) -> Result<()> {
         let mut class = String::from(if self.eat("^") { "[^" } else { "[" });
         loop {
-            class += &self.member()?;
+            class += &self.class_member()?;
             if self.eat("]") {
                 self.atom(&(class + "]"), 'i');
                 return Ok(());
@@ -260,7 +260,7 @@ impl<'p> Translator<'p> {
     }
 
     /// Translates one member of a class: a named class, an escaped class, a character or a range.
-    fn member(&mut self) -> Result<String> {
+    fn class_member(&mut self) -> Result<String> {
         if let Some((name, rest)) = self
             .rest
             .strip_prefix("[:")
@@ -312,7 +312,7 @@ impl<'p> Translator<'p> {
     /// Reads a general category or a script, and whether it is negated.
     fn property(&mut self) -> Option<(String, bool)> {
         let (is_negated, name) = if self.eat("{") {
-            (self.eat("^"), self.until("}")?.to_owned())
+            (self.eat("^"), self.take_until("}")?.to_owned())
         } else {
             (false, self.take()?.to_string())
         };

@@ -16,7 +16,7 @@ pub(in super::super) static TABWRITER: Package = Package {
 };
 
 /// `tabwriter.Write(input)`: aligns the columns of a text, or of a list of lines.
-fn write(a: &[Value], host: &mut dyn Host) -> Result {
+fn write(arguments: &[Value], host: &mut dyn Host) -> Result {
     let text = |value: &'_ Value| match value {
         Value::String(text) => Ok(text.to_string()),
         Value::Bytes(bytes) => Ok(String::from_utf8_lossy(bytes).into_owned()),
@@ -25,7 +25,7 @@ fn write(a: &[Value], host: &mut dyn Host) -> Result {
             other.kinds()
         ))),
     };
-    let input = match args::value(a, 0)? {
+    let input = match args::value(arguments, 0)? {
         Value::List(lines) => lines
             .iter()
             .map(|line| Ok(text(line)? + "\n"))

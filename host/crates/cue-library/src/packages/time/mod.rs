@@ -17,52 +17,55 @@ use crate::time::parse::{self, is_time};
 use crate::{Kinds, Value};
 pub use duration::parse as parse_duration;
 
-const S: Kinds = Kinds::STRING;
-
-const B: Kinds = Kinds::BOOL;
-
-const I: Kinds = Kinds::INT;
-
 const RFC3339_NANO: &str = "2006-01-02T15:04:05.999999999Z07:00";
 
 const FUNCTIONS: &[Function] = &[
-    function("Duration", &[STRING], B, |a, _| {
-        duration::parse(args::text(a, 0)?).and_then(|_| boolean(true))
+    function("Duration", &[STRING], Kinds::BOOL, |arguments, _| {
+        duration::parse(args::text(arguments, 0)?).and_then(|_| boolean(true))
     }),
-    function("Format", &[STRING, STRING], B, |a, _| {
-        valid(args::text(a, 0)?, args::text(a, 1)?)
+    function("Format", &[STRING, STRING], Kinds::BOOL, |arguments, _| {
+        valid(args::text(arguments, 0)?, args::text(arguments, 1)?)
     }),
-    function("FormatDuration", &[INT], S, |a, _| {
-        string(duration::format(args::integer(a, 0)?))
+    function("FormatDuration", &[INT], Kinds::STRING, |arguments, _| {
+        string(duration::format(args::integer(arguments, 0)?))
     }),
-    function("FormatString", &[STRING, STRING], S, |a, host| {
-        args::check_size(host, args::text(a, 0)?.len().saturating_mul(8))?;
-        let stamp = parse::parse(RFC3339_NANO, args::text(a, 1)?).map_err(Failure::Eval)?;
-        string(format::format(&stamp, args::text(a, 0)?))
-    }),
-    function("Parse", &[STRING, STRING], S, |a, _| {
-        let stamp = parse::parse(args::text(a, 0)?, args::text(a, 1)?).map_err(Failure::Eval)?;
+    function(
+        "FormatString",
+        &[STRING, STRING],
+        Kinds::STRING,
+        |arguments, host| {
+            args::check_size(host, args::text(arguments, 0)?.len().saturating_mul(8))?;
+            let stamp =
+                parse::parse(RFC3339_NANO, args::text(arguments, 1)?).map_err(Failure::Eval)?;
+            string(format::format(&stamp, args::text(arguments, 0)?))
+        },
+    ),
+    function("Parse", &[STRING, STRING], Kinds::STRING, |arguments, _| {
+        let stamp = parse::parse(args::text(arguments, 0)?, args::text(arguments, 1)?)
+            .map_err(Failure::Eval)?;
         string(format::format(&stamp.utc(), RFC3339_NANO))
     }),
-    function("ParseDuration", &[STRING], I, |a, _| {
-        int(duration::parse(args::text(a, 0)?)?)
+    function("ParseDuration", &[STRING], Kinds::INT, |arguments, _| {
+        int(duration::parse(args::text(arguments, 0)?)?)
     }),
     function("Split", &[STRING], Kinds::STRUCT, split),
-    function("Time", &[STRING], B, |a, _| {
-        valid(args::text(a, 0)?, RFC3339_NANO)
+    function("Time", &[STRING], Kinds::BOOL, |arguments, _| {
+        valid(args::text(arguments, 0)?, RFC3339_NANO)
     }),
-    function("ToUnix", &[STRING], I, |a, _| int(rfc3339(a)?.unix())),
-    function("ToUnixNano", &[STRING], I, |a, _| {
-        let stamp = rfc3339(a)?;
+    function("ToUnix", &[STRING], Kinds::INT, |arguments, _| {
+        int(rfc3339(arguments)?.unix())
+    }),
+    function("ToUnixNano", &[STRING], Kinds::INT, |arguments, _| {
+        let stamp = rfc3339(arguments)?;
         // Wraps around on `i64` overflow (in the year 2262), as in CUE.
         int(stamp
             .unix()
             .wrapping_mul(1_000_000_000)
             .wrapping_add(stamp.nanosecond))
     }),
-    function("Unix", &[INT, INT], S, |a, _| {
+    function("Unix", &[INT, INT], Kinds::STRING, |arguments, _| {
         string(format::format(
-            &DateTime::from_unix(args::integer(a, 0)?, args::integer(a, 1)?),
+            &DateTime::from_unix(args::integer(arguments, 0)?, args::integer(arguments, 1)?),
             RFC3339_NANO,
         ))
     }),
@@ -121,12 +124,12 @@ fn valid(text: &str, layout: &str) -> Result {
     }
 }
 
-fn rfc3339(a: &[Value]) -> Result<DateTime> {
-    parse::parse(RFC3339_NANO, args::text(a, 0)?).map_err(Failure::Eval)
+fn rfc3339(arguments: &[Value]) -> Result<DateTime> {
+    parse::parse(RFC3339_NANO, args::text(arguments, 0)?).map_err(Failure::Eval)
 }
 
-fn split(a: &[Value], _: &mut dyn Host) -> Result {
-    let stamp = rfc3339(a)?;
+fn split(arguments: &[Value], _: &mut dyn Host) -> Result {
+    let stamp = rfc3339(arguments)?;
     let parts = [
         ("year", stamp.year),
         ("month", stamp.month),

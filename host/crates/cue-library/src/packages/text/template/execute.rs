@@ -30,7 +30,7 @@ pub(super) fn execute(
     budget: usize,
     steps: &mut usize,
 ) -> Result<String> {
-    let mut state = State {
+    let mut state = Executor {
         templates,
         out: String::new(),
         variables: Vec::new(),
@@ -45,7 +45,7 @@ pub(super) fn execute(
 }
 
 /// A running template. Its methods take `dot`, the value that `.` currently stands for.
-struct State<'d> {
+struct Executor<'d> {
     templates: &'d Templates,
     out: String,
     variables: Vec<(&'d str, MaybeValue<'d>)>,
@@ -54,7 +54,7 @@ struct State<'d> {
     budget: usize,
 }
 
-impl<'d> State<'d> {
+impl<'d> Executor<'d> {
     /// Executes the template `name`, with `dot` as both `.` and `$`.
     fn call(&mut self, name: &str, dot: MaybeValue<'d>) -> Result<()> {
         let nodes = self
@@ -68,9 +68,9 @@ impl<'d> State<'d> {
         }
         self.depth += 1;
         // The caller's variables are out of scope.
-        let outer = std::mem::replace(&mut self.variables, vec![("", dot.clone())]);
+        let outer_variables = std::mem::replace(&mut self.variables, vec![("", dot.clone())]);
         stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || self.nodes(nodes, &dot))?;
-        self.variables = outer;
+        self.variables = outer_variables;
         self.depth -= 1;
         Ok(())
     }
@@ -78,7 +78,7 @@ impl<'d> State<'d> {
     /// Executes nodes in order, until one of them breaks or continues a loop.
     fn nodes(&mut self, nodes: &'d [Node], dot: &MaybeValue<'d>) -> Result<Flow> {
         for node in nodes {
-            self.step()?;
+            self.count_step()?;
             if self.out.len() > self.budget {
                 return Err(Failure::Limit("the template writes too much".to_owned()));
             }
@@ -90,7 +90,7 @@ impl<'d> State<'d> {
         Ok(Flow::Next)
     }
 
-    fn step(&mut self) -> Result<()> {
+    fn count_step(&mut self) -> Result<()> {
         self.steps += 1;
         if self.steps > MAXIMUM_STEPS {
             return Err(error(format!(
@@ -113,10 +113,10 @@ impl<'d> State<'d> {
                 }
             }
             Node::If(pipeline, body, otherwise) => {
-                return self.choose(pipeline, body, otherwise, dot, false);
+                return self.conditional(pipeline, body, otherwise, dot, false);
             }
             Node::With(pipeline, body, otherwise) => {
-                return self.choose(pipeline, body, otherwise, dot, true);
+                return self.conditional(pipeline, body, otherwise, dot, true);
             }
             Node::Range(pipeline, body, otherwise) => {
                 return self.range(pipeline, body, otherwise, dot);
@@ -135,7 +135,7 @@ impl<'d> State<'d> {
     }
 
     /// Executes an `if`, or a `with`, whose body gets the pipeline's value as its dot.
-    fn choose(
+    fn conditional(
         &mut self,
         pipeline: &'d Pipeline,
         body: &'d [Node],
@@ -143,7 +143,7 @@ impl<'d> State<'d> {
         dot: &MaybeValue<'d>,
         with: bool,
     ) -> Result<Flow> {
-        let outer = self.variables.len();
+        let outer_variables = self.variables.len();
         let value = self.pipeline(pipeline, dot)?;
         let flow = if !is_true(&value) {
             self.nodes(otherwise, dot)?
@@ -152,7 +152,7 @@ impl<'d> State<'d> {
         } else {
             self.nodes(body, dot)?
         };
-        self.variables.truncate(outer);
+        self.variables.truncate(outer_variables);
         Ok(flow)
     }
 
@@ -164,18 +164,23 @@ impl<'d> State<'d> {
         otherwise: &'d [Node],
         dot: &MaybeValue<'d>,
     ) -> Result<Flow> {
-        let outer = self.variables.len();
+        let outer_variables = self.variables.len();
         let value = self.pipeline(pipeline, dot)?;
         let mut ran = false;
         for (index, element) in elements(value, pipeline.variables.len() > 1)? {
             ran = true;
-            self.step()?;
+            self.count_step()?;
             let inner = self.variables.len();
             match pipeline.variables.as_slice() {
-                [only] => self.bind(only, element.clone(), pipeline.assigns, outer)?,
+                [only] => self.bind(only, element.clone(), pipeline.assigns, outer_variables)?,
                 [first, second] => {
-                    self.bind(first, index.map(Cow::Owned), pipeline.assigns, outer)?;
-                    self.bind(second, element.clone(), pipeline.assigns, outer)?;
+                    self.bind(
+                        first,
+                        index.map(Cow::Owned),
+                        pipeline.assigns,
+                        outer_variables,
+                    )?;
+                    self.bind(second, element.clone(), pipeline.assigns, outer_variables)?;
                 }
                 _ => {}
             }
@@ -191,7 +196,7 @@ impl<'d> State<'d> {
         } else {
             self.nodes(otherwise, dot)?
         };
-        self.variables.truncate(outer);
+        self.variables.truncate(outer_variables);
         Ok(flow)
     }
 
@@ -240,15 +245,15 @@ impl<'d> State<'d> {
         &mut self,
         operands: &'d [Operand],
         dot: &MaybeValue<'d>,
-        last: Option<MaybeValue<'d>>,
+        piped: Option<MaybeValue<'d>>,
     ) -> Result<MaybeValue<'d>> {
         let Some((first, others)) = operands.split_first() else {
             return Ok(None);
         };
         if let Operand::Function(name) = first {
-            return self.function(name, others, dot, last);
+            return self.function(name, others, dot, piped);
         }
-        if !others.is_empty() || last.is_some() {
+        if !others.is_empty() || piped.is_some() {
             return Err(error(
                 "can't give an argument to a value that is not a function",
             ));
@@ -284,10 +289,10 @@ impl<'d> State<'d> {
         name: &str,
         operands: &'d [Operand],
         dot: &MaybeValue<'d>,
-        last: Option<MaybeValue<'d>>,
+        piped: Option<MaybeValue<'d>>,
     ) -> Result<MaybeValue<'d>> {
         if name == "and" || name == "or" {
-            return self.short_circuit(name == "or", operands, dot, last);
+            return self.short_circuit(name == "or", operands, dot, piped);
         }
 
         let mut arguments = Vec::new();
@@ -300,7 +305,7 @@ impl<'d> State<'d> {
             let value = self.operand(operand, dot)?;
             arguments.push(value.unwrap_or(Cow::Owned(Value::Null)));
         }
-        arguments.extend(last.map(|last| last.unwrap_or(Cow::Owned(Value::Null))));
+        arguments.extend(piped.map(|piped| piped.unwrap_or(Cow::Owned(Value::Null))));
         let arguments: Vec<&Value> = arguments.iter().map(|argument| &**argument).collect();
 
         let result = builtin(name, &arguments, &literals, self.budget)?;
@@ -319,9 +324,9 @@ impl<'d> State<'d> {
         or: bool,
         operands: &'d [Operand],
         dot: &MaybeValue<'d>,
-        last: Option<MaybeValue<'d>>,
+        piped: Option<MaybeValue<'d>>,
     ) -> Result<MaybeValue<'d>> {
-        if operands.is_empty() && last.is_none() {
+        if operands.is_empty() && piped.is_none() {
             return Err(error("`and` and `or` need an argument"));
         }
         let mut value = None;
@@ -331,7 +336,7 @@ impl<'d> State<'d> {
                 return Ok(value);
             }
         }
-        Ok(last.unwrap_or(value))
+        Ok(piped.unwrap_or(value))
     }
 }
 

@@ -152,7 +152,7 @@ fn token(first: char, rest: &str) -> Result<(Token<'_>, usize)> {
         '\'' => quoted(rest, '\'', true).map(|text| (Token::Character(text), text.len()))?,
         '$' => {
             let name = name(1);
-            terminated(rest, 1 + name.len())?;
+            check_terminator(rest, 1 + name.len())?;
             (Token::Variable(name), 1 + name.len())
         }
         '.' if !rest
@@ -160,7 +160,7 @@ fn token(first: char, rest: &str) -> Result<(Token<'_>, usize)> {
             .is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_digit())) =>
         {
             let name = name(1);
-            terminated(rest, 1 + name.len())?;
+            check_terminator(rest, 1 + name.len())?;
             (
                 if name.is_empty() {
                     Token::Dot
@@ -175,7 +175,7 @@ fn token(first: char, rest: &str) -> Result<(Token<'_>, usize)> {
         }
         c if is_name(c) => {
             let name = name(0);
-            terminated(rest, name.len())?;
+            check_terminator(rest, name.len())?;
             (Token::Word(name), name.len())
         }
         c => {
@@ -187,7 +187,7 @@ fn token(first: char, rest: &str) -> Result<(Token<'_>, usize)> {
 }
 
 /// Checks that a valid terminator follows the name in the first `length` bytes.
-fn terminated(rest: &str, length: usize) -> Result<()> {
+fn check_terminator(rest: &str, length: usize) -> Result<()> {
     let after = rest.get(length..).unwrap_or("");
     match after.chars().next() {
         None | Some(' ' | '\t' | '\r' | '\n' | '.' | ',' | '|' | ':' | ')' | '(') => Ok(()),

@@ -19,22 +19,26 @@ use crate::packages::arguments::{ANY, Result, STRING, function, string};
 use crate::{Kinds, Value};
 use escape::{escape_html, escape_js};
 
-const S: Kinds = Kinds::STRING;
-
 const FUNCTIONS: &[Function] = &[
-    function("Execute", &[STRING, ANY], S, |a, host| {
-        let templates = parse::parse(args::text(a, 0)?)?;
-        let budget = host.budget();
-        let mut steps = 0;
-        let written = execute::execute(&templates, args::value(a, 1)?, budget, &mut steps);
-        host.work(steps.saturating_mul(64))?;
-        string(written?)
+    function(
+        "Execute",
+        &[STRING, ANY],
+        Kinds::STRING,
+        |arguments, host| {
+            let templates = parse::parse(args::text(arguments, 0)?)?;
+            let budget = host.budget();
+            let mut steps = 0;
+            let written =
+                execute::execute(&templates, args::value(arguments, 1)?, budget, &mut steps);
+            host.work(steps.saturating_mul(64))?;
+            string(written?)
+        },
+    ),
+    function("HTMLEscape", &[STRING], Kinds::STRING, |arguments, host| {
+        escaped(arguments, host, escape_html)
     }),
-    function("HTMLEscape", &[STRING], S, |a, host| {
-        escaped(a, host, escape_html)
-    }),
-    function("JSEscape", &[STRING], S, |a, host| {
-        escaped(a, host, escape_js)
+    function("JSEscape", &[STRING], Kinds::STRING, |arguments, host| {
+        escaped(arguments, host, escape_js)
     }),
 ];
 
@@ -44,8 +48,8 @@ pub(in super::super) static TEMPLATE: Package = Package {
     source: "",
 };
 
-fn escaped(a: &[Value], host: &mut dyn Host, escape: fn(&str) -> String) -> Result {
-    let text = args::text(a, 0)?;
+fn escaped(arguments: &[Value], host: &mut dyn Host, escape: fn(&str) -> String) -> Result {
+    let text = args::text(arguments, 0)?;
     args::check_size(host, text.len().saturating_mul(6))?;
     string(escape(text))
 }

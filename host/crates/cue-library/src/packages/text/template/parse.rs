@@ -16,7 +16,7 @@ pub(super) const FUNCTIONS: &[&str] = &[
 
 /// How a list of nodes ended.
 #[derive(PartialEq, Eq)]
-enum End {
+enum Terminator {
     Input,
     Keyword,
     Else,
@@ -35,7 +35,7 @@ pub(super) fn parse(text: &str) -> Result<Templates> {
         templates: Templates::new(),
     };
     let (nodes, end) = parser.nodes(true)?;
-    if end != End::Input {
+    if end != Terminator::Input {
         return Err(error("unexpected {{end}} or {{else}}"));
     }
     parser.templates.insert(String::new(), nodes);
@@ -70,13 +70,13 @@ impl<'t> Parser<'t> {
         found
     }
 
-    fn spaces(&mut self) {
+    fn skip_spaces(&mut self) {
         while self.take(&Token::Space) {}
     }
 
     /// Consumes the `}}` that ends the action `what`.
-    fn close(&mut self, what: &str) -> Result<()> {
-        self.spaces();
+    fn expect_close(&mut self, what: &str) -> Result<()> {
+        self.skip_spaces();
         if self.take(&Token::Close) {
             Ok(())
         } else {
@@ -86,7 +86,7 @@ impl<'t> Parser<'t> {
 
     /// Parses nodes up to the enclosing `{{end}}` or `{{else}}`, or to the end of the input if
     /// `top` is set.
-    fn nodes(&mut self, top: bool) -> Result<(Vec<Node>, End)> {
+    fn nodes(&mut self, top: bool) -> Result<(Vec<Node>, Terminator)> {
         self.depth += 1;
         if self.depth > MAXIMUM_DEPTH {
             return Err(error(format!(
@@ -96,7 +96,7 @@ impl<'t> Parser<'t> {
         let mut nodes = Vec::new();
         let end = loop {
             match self.next() {
-                None if top => break End::Input,
+                None if top => break Terminator::Input,
                 None => {
                     return Err(error(
                         "unexpected end of the template: an {{end}} is missing",
@@ -115,21 +115,21 @@ impl<'t> Parser<'t> {
 
     /// Parses an action after its `{{`, and appends its node, if any. Returns `Some` for an `end`
     /// or `else`, which ends the current list of nodes.
-    fn action(&mut self, top: bool, nodes: &mut Vec<Node>) -> Result<Option<End>> {
-        self.spaces();
+    fn action(&mut self, top: bool, nodes: &mut Vec<Node>) -> Result<Option<Terminator>> {
+        self.skip_spaces();
         let Some(Token::Word(word)) = self.peek().cloned() else {
             nodes.push(Node::Action(self.pipeline("command", &Token::Close)?));
             return Ok(None);
         };
         self.at += 1;
         match word {
-            "end" => return self.close("end").map(|()| Some(End::Keyword)),
+            "end" => return self.expect_close("end").map(|()| Some(Terminator::Keyword)),
             "else" => return self.else_action().map(Some),
             "if" => nodes.push(self.control("if")?),
             "with" => nodes.push(self.control("with")?),
             "range" => nodes.push(self.control("range")?),
             "break" | "continue" if self.ranges > 0 => {
-                self.close(word)?;
+                self.expect_close(word)?;
                 nodes.push(if word == "break" {
                     Node::Break
                 } else {
@@ -139,7 +139,7 @@ impl<'t> Parser<'t> {
             "template" | "block" => nodes.push(self.template(word)?),
             "define" if top && self.depth == 1 => {
                 let name = self.name("define clause")?;
-                self.close("define clause")?;
+                self.expect_close("define clause")?;
                 self.define(name)?;
             }
             "define" => return Err(error("unexpected define")),
@@ -151,12 +151,12 @@ impl<'t> Parser<'t> {
         Ok(None)
     }
 
-    fn else_action(&mut self) -> Result<End> {
-        self.spaces();
+    fn else_action(&mut self) -> Result<Terminator> {
+        self.skip_spaces();
         match self.peek() {
-            Some(Token::Word("if")) => Ok(End::ElseIf),
-            Some(Token::Word("with")) => Ok(End::ElseWith),
-            _ => self.close("else").map(|()| End::Else),
+            Some(Token::Word("if")) => Ok(Terminator::ElseIf),
+            Some(Token::Word("with")) => Ok(Terminator::ElseWith),
+            _ => self.expect_close("else").map(|()| Terminator::Else),
         }
     }
 
@@ -173,14 +173,14 @@ impl<'t> Parser<'t> {
             self.ranges -= 1;
         }
         let otherwise = match end {
-            End::Else => match self.nodes(false)? {
-                (nodes, End::Keyword) => nodes,
+            Terminator::Else => match self.nodes(false)? {
+                (nodes, Terminator::Keyword) => nodes,
                 _ => return Err(error("expected end")),
             },
             // An `else if` or `else with` chain shares one `{{end}}`.
-            End::ElseIf if word == "if" => vec![self.chained("if")?],
-            End::ElseWith if word == "with" => vec![self.chained("with")?],
-            End::Keyword => Vec::new(),
+            Terminator::ElseIf if word == "if" => vec![self.chained("if")?],
+            Terminator::ElseWith if word == "with" => vec![self.chained("with")?],
+            Terminator::Keyword => Vec::new(),
             _ => return Err(error(format!("unexpected else in {word}"))),
         };
         self.variables.truncate(outer);
@@ -206,7 +206,7 @@ impl<'t> Parser<'t> {
     }
 
     fn name(&mut self, context: &str) -> Result<String> {
-        self.spaces();
+        self.skip_spaces();
         match self.next() {
             Some(Token::Quoted(text)) => unquote(text),
             _ => Err(error(format!("expected a quoted name in the {context}"))),
@@ -218,7 +218,7 @@ impl<'t> Parser<'t> {
         let variables = std::mem::replace(&mut self.variables, vec![String::new()]);
         let ranges = std::mem::take(&mut self.ranges);
         let (nodes, end) = self.nodes(false)?;
-        if end != End::Keyword {
+        if end != Terminator::Keyword {
             return Err(error("unexpected else in a definition"));
         }
         self.variables = variables;
@@ -234,7 +234,7 @@ impl<'t> Parser<'t> {
     /// Parses a `template` action, or a `block`, which also defines the template that it calls.
     fn template(&mut self, word: &str) -> Result<Node> {
         let name = self.name("template clause")?;
-        self.spaces();
+        self.skip_spaces();
         if word == "template" && self.take(&Token::Close) {
             return Ok(Node::Template(name, None));
         }
@@ -250,7 +250,7 @@ impl<'t> Parser<'t> {
         let mut pipeline = Pipeline::default();
         self.declarations(context, &mut pipeline)?;
         loop {
-            self.spaces();
+            self.skip_spaces();
             if self.take(end) {
                 break;
             }
@@ -278,13 +278,13 @@ impl<'t> Parser<'t> {
     /// :=`.
     fn declarations(&mut self, context: &str, pipeline: &mut Pipeline) -> Result<()> {
         loop {
-            self.spaces();
+            self.skip_spaces();
             let start = self.at;
             let Some(Token::Variable(name)) = self.peek().cloned() else {
                 return Ok(());
             };
             self.at += 1;
-            self.spaces();
+            self.skip_spaces();
             let declared = self.peek() == Some(&Token::Declare);
             let comma = self.peek() == Some(&Token::Comma);
             if !declared && !comma && self.peek() != Some(&Token::Assign) {
@@ -308,14 +308,14 @@ impl<'t> Parser<'t> {
     fn command(&mut self) -> Result<Vec<Operand>> {
         let mut operands = Vec::new();
         loop {
-            self.spaces();
+            self.skip_spaces();
             operands.extend(self.operand()?);
             match self.peek() {
                 Some(Token::Space) => {}
                 Some(Token::Close | Token::RightParen) => break,
                 Some(Token::Pipe) => {
                     self.at += 1;
-                    self.spaces();
+                    self.skip_spaces();
                     if matches!(self.peek(), Some(Token::Close | Token::RightParen)) {
                         return Err(error("missing command after a pipe"));
                     }
