@@ -135,10 +135,8 @@ impl DataSource for Http {
     }
 
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
-        let (certificate, key) = (
-            ("client_cert_pem", &config.client_cert_pem),
-            ("client_key_pem", &config.client_key_pem),
-        );
+        let certificate = ("client_cert_pem", &config.client_cert_pem);
+        let key = ("client_key_pem", &config.client_key_pem);
         requires(certificate, key, diagnostics);
         requires(key, certificate, diagnostics);
         conflicts_with(

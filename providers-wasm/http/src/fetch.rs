@@ -33,11 +33,10 @@ pub fn fetch(request: &Request, url: &Url, retry: &Retry) -> Result<Response> {
             Ok(response) => return Ok(response),
             Err(error) => error,
         };
-        host::sleep(
-            retry
-                .pause(attempts, &error)
-                .ok_or_else(|| explain(request, attempts, &error))?,
-        )?;
+        let Some(delay) = retry.pause(attempts, &error) else {
+            return Err(explain(request, attempts, &error).into());
+        };
+        host::sleep(delay)?;
     }
 }
 
@@ -59,7 +58,8 @@ fn follow(mut request: Request, mut url: Url) -> http::Result<Response> {
                 format!("{url} redirects to an unusable location: {reason}"),
             )
         })?;
-        let ((scheme, host), (next_scheme, next_host)) = (url.origin(), next.origin());
+        let (scheme, host) = url.origin();
+        let (next_scheme, next_host) = next.origin();
         if next_host != host || (next_scheme != scheme && scheme == "https") {
             request
                 .headers
@@ -97,14 +97,13 @@ fn send(request: Request) -> http::Result<Response> {
 
 fn addressed(mut request: Request, url: &Url) -> Request {
     request.url = url.target();
-    match url.authorization().filter(|_| {
-        !request
-            .headers
-            .iter()
-            .any(|(name, _)| name == "authorization")
-    }) {
-        Some(value) => request.header("authorization", value),
-        None => request,
+    let has_authorization = request
+        .headers
+        .iter()
+        .any(|(name, _)| name == "authorization");
+    match url.authorization() {
+        Some(value) if !has_authorization => request.header("authorization", value),
+        _ => request,
     }
 }
 

@@ -46,11 +46,11 @@ impl Retry {
         }
         let least = milliseconds(&self.min_delay_ms).unwrap_or(Duration::from_secs(1));
         let most = milliseconds(&self.max_delay_ms).unwrap_or(Duration::from_secs(30));
-        error.response.as_deref().and_then(retry_after).or(Some(
-            least
-                .saturating_mul(2_u32.saturating_pow(failed - 1))
-                .min(most),
-        ))
+        let backoff = least
+            .saturating_mul(2_u32.saturating_pow(failed - 1))
+            .min(most);
+        let requested = error.response.as_deref().and_then(retry_after);
+        Some(requested.unwrap_or(backoff))
     }
 }
 
@@ -67,19 +67,13 @@ pub fn milliseconds(attribute: &Attr<i64>) -> Option<Duration> {
 }
 
 fn retry_after(response: &Response) -> Option<Duration> {
-    let text = response
-        .header("retry-after")
-        .filter(|_| matches!(response.status, 429 | 503))?;
-    let until_date = || {
-        Some(
-            httpdate::parse_http_date(text)
-                .ok()?
-                .duration_since(SystemTime::now())
-                .unwrap_or_default(),
-        )
-    };
-    text.parse()
-        .ok()
-        .map(Duration::from_secs)
-        .or_else(until_date)
+    if !matches!(response.status, 429 | 503) {
+        return None;
+    }
+    let text = response.header("retry-after")?;
+    if let Ok(seconds) = text.parse() {
+        return Some(Duration::from_secs(seconds));
+    }
+    let date = httpdate::parse_http_date(text).ok()?;
+    Some(date.duration_since(SystemTime::now()).unwrap_or_default())
 }

@@ -42,17 +42,16 @@ pub struct Target {
 
 impl Api {
     pub fn new(server: String, namespace: String, manager: String) -> Self {
-        let (detection, reported_releases, discovered, inventories, given_up) = Default::default();
         Self {
             server,
             namespace,
             owner: manager.clone(),
             manager,
-            detection,
-            reported_releases,
-            discovered,
-            inventories,
-            given_up,
+            detection: Detection::default(),
+            reported_releases: RefCell::default(),
+            discovered: Discovered::default(),
+            inventories: Inventories::default(),
+            given_up: RefCell::default(),
         }
     }
 
@@ -81,10 +80,10 @@ impl Api {
     }
 
     pub fn collection_url(&self, kind: &Kind, namespace: Option<&str>) -> String {
-        let namespace = namespace
-            .filter(|_| kind.namespaced)
-            .map(|name| format!("/namespaces/{}", escape(name)))
-            .unwrap_or_default();
+        let namespace = match namespace {
+            Some(name) if kind.namespaced => format!("/namespaces/{}", escape(name)),
+            _ => String::new(),
+        };
         format!(
             "{}{namespace}/{}",
             self.version_url(&kind.api_version),
@@ -217,9 +216,11 @@ pub fn refusal(response: &Response) -> Option<Status> {
 }
 
 pub fn object(outcome: http::Result<Response>) -> Result<Json> {
-    Some(answer::<Json>(outcome)?)
-        .filter(|object| object["metadata"].is_object())
-        .ok_or_else(|| unexpected("JSON"))
+    let object = answer::<Json>(outcome)?;
+    if !object["metadata"].is_object() {
+        return Err(unexpected("JSON"));
+    }
+    Ok(object)
 }
 
 pub fn unexpected(what: &str) -> Error {

@@ -112,8 +112,8 @@ impl DataSource for Many {
         api.discovered.forget_failures();
         let namespace = Some(config.namespace.as_deref().unwrap_or(&api.namespace))
             .filter(|namespace| *namespace != "*");
-        let [labels, fields] = [&config.label_selector, &config.field_selector]
-            .map(|selector| selector.as_deref().unwrap_or_default());
+        let labels = config.label_selector.as_deref().unwrap_or_default();
+        let fields = config.field_selector.as_deref().unwrap_or_default();
         let objects = api
             .kind(&config.api_version, &config.kind)
             .and_then(|kind| {

@@ -96,18 +96,12 @@ impl Api {
         api_version: &str,
         suffices: impl FnOnce(&Served) -> bool,
     ) -> Result<Rc<Served>> {
-        let query = || {
-            self.discovered.insert(
-                api_version,
-                served(
-                    api_version,
-                    Request::get(self.version_url(api_version)).send(),
-                ),
-            )
-        };
+        if let Some(cached) = self.discovered.get(api_version, suffices) {
+            return cached;
+        }
+        let outcome = Request::get(self.version_url(api_version)).send();
         self.discovered
-            .get(api_version, suffices)
-            .unwrap_or_else(query)
+            .insert(api_version, served(api_version, outcome))
     }
 
     /// Queries the API versions that are not known yet concurrently, so that the lookups that
@@ -124,9 +118,11 @@ impl Api {
 
     fn query_all(&self, api_versions: BTreeSet<&str>, timeout: Option<Duration>) {
         let request = |version: &&str| {
-            timeout
-                .into_iter()
-                .fold(Request::get(self.version_url(version)), Request::timeout)
+            let request = Request::get(self.version_url(version));
+            match timeout {
+                Some(timeout) => request.timeout(timeout),
+                None => request,
+            }
         };
         let outcomes = api::send_all(api_versions.iter().map(request).collect());
         for (version, outcome) in api_versions.into_iter().zip(outcomes) {
@@ -139,7 +135,9 @@ impl Api {
     pub fn deletable_kinds(&self, timeout: Duration) -> Result<Deletable> {
         let versions = self.versions()?;
         self.query_all(versions.iter().map(String::as_str).collect(), Some(timeout));
-        let (mut kinds, mut failures, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
+        let mut kinds = Vec::new();
+        let mut failures = Vec::new();
+        let mut seen = BTreeSet::new();
         for version in &versions {
             match self.served(version, |_| true) {
                 Ok(served) => kinds.extend(
@@ -194,8 +192,10 @@ impl Api {
     /// Looks up a kind in this version, or else in any other, because objects outlive the API
     /// version that created them.
     pub fn kind_in_any_version(&self, api_version: &str, kind: &str) -> Result<Kind> {
-        found(self.kind(api_version, kind))?
-            .map_or_else(|| self.search(Some(group_of(api_version)), kind), Ok)
+        match found(self.kind(api_version, kind))? {
+            Some(kind) => Ok(kind),
+            None => self.search(Some(group_of(api_version)), kind),
+        }
     }
 
     /// Looks up a kind in its preferred version. Without a group, uses the first group that has it,

@@ -78,7 +78,8 @@ pub fn observe(
             .collect(),
     );
     let stored = stored(live)?;
-    let (old, new) = (&*without(old, &filled)?, without(&stored, &filled)?);
+    let old = &*without(old, &filled)?;
+    let new = without(&stored, &filled)?;
     let manifest = rewrite(manifest, |name, own| match name {
         "apiVersion" => own.clone(),
         "status" if kind.has_status => own.clone(),
@@ -186,25 +187,45 @@ fn list(own: &[Value], old: &[Value], new: &[Value], fields: &Fields) -> Vec<Val
         keys.iter()
             .all(|key| own.attribute(key).is_null() || own.attribute(key) == other.attribute(key))
     };
-    let (mut unmatched, fields): (Vec<_>, _) =
-        (old.iter().enumerate().collect(), fields.elements());
-    let element = |own: &Value| {
-        let Some(at) = unmatched.iter().position(|(_, old)| fits(own, old)) else {
-            return Some((None, own.clone()));
+    let mut unmatched: Vec<_> = old.iter().enumerate().collect();
+    let element_fields = fields.elements();
+
+    let mut elements = Vec::new();
+    for own_element in own {
+        let Some(at) = unmatched.iter().position(|(_, old)| fits(own_element, old)) else {
+            elements.push((None, own_element.clone()));
+            continue;
         };
-        let (was_at, old) = unmatched.remove(at);
-        let (is_at, new) = new.iter().enumerate().find(|(_, new)| fits(old, new))?;
-        Some((Some((was_at, is_at)), part(own, old, new, &fields)))
-    };
-    let mut elements: Vec<_> = own.iter().filter_map(element).collect();
+        let (old_index, old_element) = unmatched.remove(at);
+        // An element that the object no longer has is dropped from the manifest too.
+        let Some(new_index) = new.iter().position(|new| fits(old_element, new)) else {
+            continue;
+        };
+        let element = part(own_element, old_element, &new[new_index], &element_fields);
+        elements.push((
+            Some(ElementPosition {
+                old_index,
+                new_index,
+            }),
+            element,
+        ));
+    }
+
     // Order matters too, for example for init containers, unless admission control has already
     // changed the list.
-    if elements.iter().all(|(places, _)| places.is_some())
-        && elements.is_sorted_by_key(|(places, _)| *places)
+    if elements.iter().all(|(position, _)| position.is_some())
+        && elements.is_sorted_by_key(|(position, _)| *position)
     {
-        elements.sort_by_key(|(places, _)| places.map(|(_, is_at)| is_at));
+        elements.sort_by_key(|(position, _)| position.map(|position| position.new_index));
     }
     elements.into_iter().map(|(_, element)| element).collect()
+}
+
+/// Where a list element is in the recorded object and in the live one.
+#[derive(Clone, Copy, PartialEq, PartialOrd)]
+struct ElementPosition {
+    old_index: usize,
+    new_index: usize,
 }
 
 fn string_data(secret: &Value) -> Value {

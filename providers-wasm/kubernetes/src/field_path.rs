@@ -13,10 +13,12 @@ pub fn resolve(manifest: &Value, path: &str) -> Path {
 
 /// Those steps, and the rest of the path.
 pub fn split<'p>(manifest: &Value, mut rest: &'p str) -> (Path, &'p str) {
-    let (mut value, mut steps) = (manifest, Vec::new());
+    let mut value = manifest;
+    let mut steps = Vec::new();
     while let Some((step, child, after)) = first_step(value, rest) {
         steps.push(step);
-        (value, rest) = (child, after);
+        value = child;
+        rest = after;
     }
     (Path(steps), rest)
 }
@@ -27,10 +29,8 @@ pub fn below(attribute: &str, rest: Path) -> Path {
 }
 
 fn first_step<'v, 'p>(parent: &'v Value, path: &'p str) -> Option<(PathStep, &'v Value, &'p str)> {
-    match (
-        parent,
-        path.strip_prefix('[').and_then(|path| path.split_once(']')),
-    ) {
+    let bracketed = path.strip_prefix('[').and_then(|path| path.split_once(']'));
+    match (parent, bracketed) {
         (Value::List(elements), Some((selector, rest))) => {
             let index = selector.parse().ok().or_else(|| {
                 elements

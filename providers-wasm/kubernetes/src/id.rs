@@ -14,11 +14,11 @@ pub struct Id {
 
 impl Id {
     pub fn parse(text: &str) -> Option<Self> {
-        let (kind, namespace, name) = match text
-            .split('/')
-            .map(|part| is_name(part).then_some(part))
-            .collect::<Option<Vec<_>>>()?[..]
-        {
+        let parts: Vec<_> = text.split('/').collect();
+        if !parts.iter().all(|part| is_name(part)) {
+            return None;
+        }
+        let (kind, namespace, name) = match parts[..] {
             [kind, name] => (kind, None, name),
             [kind, namespace, name] => (kind, Some(namespace.to_owned()), name),
             _ => return None,

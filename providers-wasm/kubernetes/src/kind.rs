@@ -57,14 +57,14 @@ pub fn is_built_in_group(group: &str) -> bool {
 impl Kind {
     /// The id of its CustomResourceDefinition.
     pub fn definition(&self) -> Option<String> {
-        let id = || {
-            format!(
-                "CustomResourceDefinition.apiextensions.k8s.io/{}.{}",
-                self.plural,
-                group_of(&self.api_version)
-            )
-        };
-        (!is_built_in(&self.api_version)).then(id)
+        if is_built_in(&self.api_version) {
+            return None;
+        }
+        Some(format!(
+            "CustomResourceDefinition.apiextensions.k8s.io/{}.{}",
+            self.plural,
+            group_of(&self.api_version)
+        ))
     }
 }
 

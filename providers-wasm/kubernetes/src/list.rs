@@ -119,14 +119,17 @@ impl Listing {
         most: usize,
         pick: impl Fn(&RawValue) -> Result<Option<T>>,
     ) -> Result<Listed<T>> {
-        let (mut items, mut seen, mut token) = (Vec::new(), 0, String::new());
-        let (mut limit, mut restarts) = (PAGE, 0);
+        let mut items = Vec::new();
+        let mut seen = 0;
+        let mut token = String::new();
+        let mut limit = PAGE;
+        let mut restarts = 0;
         loop {
-            match answer::<Page>(
-                self.first_page
-                    .take()
-                    .unwrap_or_else(|| page(&self.request, limit, &token).send()),
-            ) {
+            let outcome = match self.first_page.take() {
+                Some(outcome) => outcome,
+                None => page(&self.request, limit, &token).send(),
+            };
+            match answer::<Page>(outcome) {
                 Ok(page) => {
                     for item in page.items.iter().flatten() {
                         items.extend(pick(item)?);
@@ -143,7 +146,10 @@ impl Listing {
                 Err(error) if error.is_too_large() && limit > 1 => limit = limit.div_ceil(8),
                 // The snapshot that the pages come from has been compacted.
                 Err(error) if error.code() == Some(410) && restarts < MAX_RESTARTS => {
-                    (items, seen, token, restarts) = (Vec::new(), 0, String::new(), restarts + 1)
+                    items = Vec::new();
+                    seen = 0;
+                    token = String::new();
+                    restarts += 1;
                 }
                 Err(error) => return Err(error),
             }
@@ -246,14 +252,17 @@ impl Api {
         // List per namespace first, then across namespaces for objects that are spread thinly.
         for by_namespace in [true, false] {
             let mut groups: BTreeMap<_, BTreeMap<Name, usize>> = BTreeMap::new();
-            for (at, target) in targets.iter().enumerate().filter(|(at, target)| {
-                !results.contains_key(at) && (target.kind.namespaced || !by_namespace)
-            }) {
+            for (at, target) in targets.iter().enumerate() {
+                if results.contains_key(&at) || (by_namespace && !target.kind.namespaced) {
+                    continue;
+                }
+                let namespace = if by_namespace {
+                    target.id.namespace.as_deref()
+                } else {
+                    None
+                };
                 groups
-                    .entry((
-                        &target.kind,
-                        target.id.namespace.as_deref().filter(|_| by_namespace),
-                    ))
+                    .entry((&target.kind, namespace))
                     .or_default()
                     .insert(Name::of(target), at);
             }
@@ -266,10 +275,10 @@ impl Api {
             );
             for (((kind, _), wanted), listing) in groups.into_iter().zip(listings) {
                 let pick = |item: &RawValue| {
-                    wanted
-                        .get(&parse::<Item>(item)?.metadata)
-                        .map(|at| Ok((*at, whole(item, kind).map(Some))))
-                        .transpose()
+                    let name = parse::<Item>(item)?.metadata;
+                    Ok(wanted
+                        .get(&name)
+                        .map(|at| (*at, whole(item, kind).map(Some))))
                 };
                 match listing.collect(PAGE.max(wanted.len() * ITEMS_PER_REQUEST), pick) {
                     Ok(listed) => results.extend(listed.items),

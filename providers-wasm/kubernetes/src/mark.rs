@@ -18,9 +18,10 @@ const ADOPTED: &str = " adopted at ";
 pub fn for_project(project: Option<&str>, field_manager: Option<String>) -> (String, String) {
     let default = project.map_or("pravo".to_owned(), |id| format!("pravo-{id}"));
     let manager = field_manager.unwrap_or_else(|| default.clone());
-    let mark = project
-        .filter(|_| manager != default)
-        .map_or_else(|| manager.clone(), |id| format!("{manager}{PROJECT}{id}"));
+    let mark = match project {
+        Some(id) if manager != default => format!("{manager}{PROJECT}{id}"),
+        _ => manager.clone(),
+    };
     (manager, mark)
 }
 

@@ -188,7 +188,8 @@ fn below<'o>(value: &'o Json, step: &str) -> Vec<&'o Json> {
 
 /// Uses the same criteria as `kubectl rollout status`.
 fn rollout(object: &Json) -> Readiness {
-    let (spec, status) = (&object["spec"], &object["status"]);
+    let spec = &object["spec"];
+    let status = &object["status"];
     let count = |field: &str| status[field].as_i64().unwrap_or(0);
     let reaches = |field, wanted, state| {
         require(count(field) >= wanted, || {

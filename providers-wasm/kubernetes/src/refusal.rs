@@ -102,11 +102,9 @@ impl Cause {
         let explanation = match self.reason.as_str() {
             "FieldValueForbidden" => line,
             "FieldValueInvalid" => {
-                &line[["\": ", "}: ", "]: "]
-                    .iter()
-                    .filter_map(|end| line.rfind(end))
-                    .max()
-                    .unwrap_or(0)..]
+                let value_endings = ["\": ", "}: ", "]: "];
+                let end_of_value = value_endings.iter().filter_map(|end| line.rfind(end)).max();
+                &line[end_of_value.unwrap_or(0)..]
             }
             _ => return false,
         };
@@ -172,12 +170,12 @@ impl Status {
 
     /// The fields that validation refused for a reason other than being immutable.
     pub fn invalid_fields(&self) -> Vec<&str> {
-        let causes = self
-            .details
+        if self.code != 422 || self.message.starts_with("admission webhook") {
+            return Vec::new();
+        }
+        self.details
             .causes
             .iter()
-            .filter(|_| self.code == 422 && !self.message.starts_with("admission webhook"));
-        causes
             .filter(|cause| !cause.field.is_empty() && !cause.is_immutable())
             .map(|cause| &*cause.field)
             .collect()
@@ -198,12 +196,11 @@ impl Status {
     /// Parses `failed to create typed patch object (…): .spec.replica: field not declared in
     /// schema`, or `…): errors:` and a line for each.
     pub fn misfits(&self) -> impl Iterator<Item = Misfit<'_>> {
-        let errors = self
-            .message
-            .split_once("): ")
-            .filter(|_| self.is_misshapen());
-        let lines = errors.map_or("", |(_, errors)| errors).lines();
-        lines.filter_map(|line| {
+        let errors = match self.message.split_once("): ") {
+            Some((_, errors)) if self.is_misshapen() => errors,
+            _ => "",
+        };
+        errors.lines().filter_map(|line| {
             let (field, problem) = line.trim_start().split_once(": ")?;
             field.starts_with('.').then_some(Misfit { field, problem })
         })

@@ -90,7 +90,8 @@ impl StandIns {
         let mut has_changed = false;
         for (path, value, number) in changes {
             if let Some(old) = at(&mut self.manifest, &path).filter(|old| **old != value) {
-                (*old, has_changed) = (value, true);
+                *old = value;
+                has_changed = true;
                 self.all.retain(|one| !path.contains(&one.path));
                 let invented = Some(number);
                 self.all.push(StandIn { path, invented });

@@ -37,7 +37,8 @@ impl Digests {
     /// Computes all checksums.
     pub fn of(contents: &[u8]) -> Self {
         let sha1 = hexadecimal(&Sha1::digest(contents));
-        let (sha256, sha512) = (Sha256::digest(contents), Sha512::digest(contents));
+        let sha256 = Sha256::digest(contents);
+        let sha512 = Sha512::digest(contents);
         Self {
             content_md5: hexadecimal(&Md5::digest(contents)).into(),
             content_sha1: sha1.clone().into(),

@@ -78,13 +78,15 @@ pub fn write(
             },
         )?;
     }
-    let written = match path.ends_with('/') || path == "." {
-        true => Err(Error {
+    let written = if path.ends_with('/') || path == "." {
+        Err(Error {
             code: ErrorCode::IsADirectory,
             message: "the path names a directory".to_owned(),
-        }),
-        false if path.is_empty() => Err(nothing()),
-        false => files::write(path, contents, WriteMode::Truncate, bits(file_permission)),
+        })
+    } else if path.is_empty() {
+        Err(nothing())
+    } else {
+        files::write(path, contents, WriteMode::Truncate, bits(file_permission))
     };
     written.map_err(|error| failed("writing the file", "open", path, &error))
 }

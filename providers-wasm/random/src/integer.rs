@@ -39,10 +39,8 @@ impl Resource for Integer {
     }
 
     fn create(mut planned: Self, _: &Context<'_, ()>) -> Result<Self> {
-        let (least, largest) = (
-            planned.min.known().copied().unwrap_or_default(),
-            planned.max.known().copied().unwrap_or_default(),
-        );
+        let least = planned.min.known().copied().unwrap_or_default();
+        let largest = planned.max.known().copied().unwrap_or_default();
         let failed = |detail: String| {
             Diagnostics::from(Diagnostic::error("Create Random Integer Error", detail))
         };

@@ -57,12 +57,12 @@ impl Seeded {
 
     /// A number from 0 to below `bound`, which is at least 1 and below 2⁶³.
     pub fn below(&mut self, bound: u64) -> u64 {
-        let (bits, mask) = if bound <= MODULUS.unsigned_abs() {
+        let (bits, shift) = if bound <= MODULUS.unsigned_abs() {
             (31, 32)
         } else {
             (63, 0)
         };
-        let mut draw = || self.next() >> mask;
+        let mut draw = || self.next() >> shift;
         if bound.is_power_of_two() {
             return draw() & (bound - 1);
         }

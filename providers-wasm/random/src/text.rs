@@ -49,7 +49,8 @@ pub struct Rules {
 impl Rules {
     /// The rules to record for an imported string.
     pub fn imported(text: &str) -> Self {
-        let (yes, zero) = (Attr::Known(true), Attr::Known(0));
+        let yes = Attr::Known(true);
+        let zero = Attr::Known(0);
         Self {
             length: i64::try_from(text.len()).ok().into(),
             special: yes.clone(),

@@ -81,7 +81,8 @@ pub fn unix_timestamp_parse(unix_timestamp: i64) -> Result<WithText> {
     const CYCLE: i64 = 146_097 * 86_400;
     let time = Timestamp::from_unix(unix_timestamp % CYCLE)
         .ok_or_else(|| invalid("the time is out of range."))?;
-    let (mut calendar, skipped) = (Calendar::from(time), unix_timestamp / CYCLE * 400);
+    let mut calendar = Calendar::from(time);
+    let skipped = unix_timestamp / CYCLE * 400;
     let year = i64::from(time.local.year()) + skipped;
     calendar.local.year = year.into();
     calendar.iso_year += skipped;

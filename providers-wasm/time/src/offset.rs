@@ -67,11 +67,9 @@ impl Offset {
                 time.shift(count.known().copied().unwrap_or(0), unit)
             });
         let time = time.map_err(|error| error.at_attribute("rfc3339"))?;
-        (self.id, self.rfc3339, self.moment) = (
-            base.to_string().into(),
-            time.to_string().into(),
-            time.into(),
-        );
+        self.id = base.to_string().into();
+        self.rfc3339 = time.to_string().into();
+        self.moment = time.into();
         Ok(())
     }
 }

@@ -94,9 +94,12 @@ impl Resource for Rotating {
     }
 
     fn plan(plan: &mut Plan<Self>) {
-        let Some(prior) = plan.prior.as_ref().filter(|_| plan.planned.id.is_unknown()) else {
+        let Some(prior) = &plan.prior else {
             return;
         };
+        if !plan.planned.id.is_unknown() {
+            return;
+        }
         if prior.is_due() {
             plan.replace.push(Path::attribute("rotation_rfc3339"));
         }

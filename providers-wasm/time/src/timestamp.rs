@@ -146,9 +146,10 @@ pub fn is_digits(text: &str) -> bool {
 /// Numbers of fixed widths.
 fn numbers<const N: usize>(text: &str, separator: char, widths: [usize; N]) -> Option<[u32; N]> {
     let numbers = text.splitn(N, separator).zip(widths).map(|(part, width)| {
-        part.parse()
-            .ok()
-            .filter(|_| part.len() == width && is_digits(part))
+        if part.len() != width || !is_digits(part) {
+            return None;
+        }
+        part.parse().ok()
     });
     numbers.collect::<Option<Vec<_>>>()?.try_into().ok()
 }

@@ -79,7 +79,8 @@ fn decode(content: &str) -> Result<Vec<u8>> {
 
 fn fetch(url: &str, verify: bool, settings: &Settings) -> Result<Vec<Vec<u8>>> {
     let url = uri::parse(url).map_err(failure("Invalid URL"))?;
-    let (host, is_https) = (uri::host(&url), url.scheme() == Some("https"));
+    let host = uri::host(&url);
+    let is_https = url.scheme() == Some("https");
     if !is_https
         && host
             .rsplit_once(':')
@@ -93,13 +94,12 @@ fn fetch(url: &str, verify: bool, settings: &Settings) -> Result<Vec<Vec<u8>>> {
         .into());
     }
     let url = format!("https://{host}");
-    let chain = match settings
+    let proxy = settings
         .proxy_url()
-        .map_err(failure("Unable to parse proxy URL"))?
-        .filter(|_| is_https)
-    {
-        Some(proxy) => http::peer_certificates_via(&proxy, &url, verify),
-        None => http::peer_certificates(&url, verify),
+        .map_err(failure("Unable to parse proxy URL"))?;
+    let chain = match proxy {
+        Some(proxy) if is_https => http::peer_certificates_via(&proxy, &url, verify),
+        _ => http::peer_certificates(&url, verify),
     };
     Ok(chain.map_err(failure("Failed to identify fetch peer certificates"))?)
 }

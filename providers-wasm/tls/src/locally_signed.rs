@@ -79,10 +79,10 @@ fn issuer(authority: TbsCertificate, key: Key, applicant: &Applicant) -> Fallibl
     if key.public()?.subject_public_key != authority.subject_public_key_info.subject_public_key {
         return Err("ca_private_key_pem is not the key of ca_cert_pem".into());
     }
-    let key_id = authority
-        .get::<SubjectKeyIdentifier>()?
-        .map(|(_, id)| id.0)
-        .filter(|_| authority.subject != applicant.subject);
+    let key_id = match authority.get::<SubjectKeyIdentifier>()? {
+        Some((_, id)) if authority.subject != applicant.subject => Some(id.0),
+        _ => None,
+    };
     Ok(Issuer {
         name: authority.subject,
         key,

@@ -80,14 +80,13 @@ impl Terms {
     /// Plans `ready_for_renewal`, and returns its path if the certificate must be replaced.
     pub fn plan(&mut self) -> Option<Path> {
         let is_due = self.is_due();
-        let hours = self
-            .early_renewal_hours
-            .known()
-            .zip(self.validity_period_hours.known())
-            .filter(|_| !is_due);
-        self.ready_for_renewal = hours.map_or(Attr::Unknown, |(early, validity)| {
-            (early >= validity).into()
-        });
+        self.ready_for_renewal = match (
+            self.early_renewal_hours.known(),
+            self.validity_period_hours.known(),
+        ) {
+            (Some(early), Some(validity)) if !is_due => (early >= validity).into(),
+            _ => Attr::Unknown,
+        };
         is_due.then(|| Path::attribute("ready_for_renewal"))
     }
 
@@ -113,7 +112,8 @@ impl Terms {
             end.filter(|end| end.year() <= 9999)
                 .ok_or("validity_period_hours extends beyond the year 9999")?,
         ];
-        let (serial, extensions) = (random()?, self.extensions(&applicant, &issuer)?);
+        let serial = random()?;
+        let extensions = self.extensions(&applicant, &issuer)?;
         self.id = u128::from_be_bytes(serial).to_string().into();
         self.cert_pem = to_pem(
             CERTIFICATE,
@@ -127,12 +127,11 @@ impl Terms {
     }
 
     fn extensions(&self, applicant: &Applicant, issuer: &Issuer) -> Fallible<Vec<Extension>> {
-        let (ca, length) = (
-            self.is_authority(),
-            self.max_path_length
-                .known()
-                .and_then(|length| u8::try_from(*length).ok()),
-        );
+        let ca = self.is_authority();
+        let length = self
+            .max_path_length
+            .known()
+            .and_then(|length| u8::try_from(*length).ok());
         if !ca && length > Some(0) {
             return Err(
                 "only a certificate authority can have a max_path_length; remove it, or set \
@@ -144,7 +143,7 @@ impl Terms {
         extensions.push(extension(
             &BasicConstraints {
                 ca,
-                path_len_constraint: length.filter(|_| ca),
+                path_len_constraint: if ca { length } else { None },
             },
             true,
         )?);

@@ -62,14 +62,12 @@ pub fn describe(conflicts: &[Conflict], f: &mut fmt::Formatter<'_>) -> fmt::Resu
             .take(FIELDS_SHOWN)
             .map(|conflict| conflict.field.as_str())
             .collect();
-        let (plural, more) = (
-            if group.len() > 1 { "s" } else { "" },
-            if group.len() > FIELDS_SHOWN {
-                ", …"
-            } else {
-                ""
-            },
-        );
+        let plural = if group.len() > 1 { "s" } else { "" };
+        let more = if group.len() > FIELDS_SHOWN {
+            ", …"
+        } else {
+            ""
+        };
         writeln!(
             f,
             "{} conflict{plural} with {}: {}{more}",

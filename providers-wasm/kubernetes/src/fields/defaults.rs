@@ -189,9 +189,10 @@ fn is_allocated(live: &Json, path: &[&str]) -> bool {
 /// For a field of a built-in kind: the name of the enclosing field, its own name, and the struct
 /// that has it.
 fn locate<'a>(live: &'a Json, path: &'a [impl AsRef<str>]) -> Option<(&'a str, &'a str, &'a Json)> {
-    let (last, above) = path
-        .split_last()
-        .filter(|_| live["apiVersion"].as_str().is_some_and(is_built_in))?;
+    let (last, above) = path.split_last()?;
+    if !live["apiVersion"].as_str().is_some_and(is_built_in) {
+        return None;
+    }
     let within = above
         .iter()
         .rev()

@@ -53,10 +53,12 @@ pub fn manifest(live: &Json, own: &str, default_namespace: &str) -> Result<Value
 /// The fields that a manager meant to set, as opposed to the defaults that came with them.
 /// `applied` is [`last_applied`].
 pub fn intended(manager: &Manager, live: &Json, applied: &Json) -> FieldSet {
-    match manager.applies {
-        true => manager.fields.clone(),
-        false if is_described_by(manager, applied) => manager.fields.within(applied),
-        false => defaults::strip(&manager.fields, live),
+    if manager.applies {
+        manager.fields.clone()
+    } else if is_described_by(manager, applied) {
+        manager.fields.within(applied)
+    } else {
+        defaults::strip(&manager.fields, live)
     }
 }
 
@@ -102,11 +104,12 @@ pub fn without_bookkeeping(fields: &FieldSet) -> FieldSet {
 
 /// Moves the values of a Secret that were written as `stringData` back there.
 fn restore_string_data(manifest: &mut Json, live: &Json, managers: &[Manager]) {
-    let (applied, owned) = (annotation(live), fields_of(managers));
-    let Some(Json::Object(data)) = (live["apiVersion"] == "v1" && live["kind"] == "Secret")
-        .then(|| remove(manifest, "data"))
-        .flatten()
-    else {
+    let applied = annotation(live);
+    let owned = fields_of(managers);
+    if live["apiVersion"] != "v1" || live["kind"] != "Secret" {
+        return;
+    }
+    let Some(Json::Object(data)) = remove(manifest, "data") else {
         return;
     };
     for (key, encoded) in data {
@@ -115,10 +118,10 @@ fn restore_string_data(manifest: &mut Json, live: &Json, managers: &[Manager]) {
                 .child("f:stringData")
                 .child(&step::field(&key))
                 .is_member();
-        let bytes = encoded
-            .as_str()
-            .filter(|_| was_text)
-            .and_then(|encoded| BASE64_STANDARD.decode(encoded).ok());
+        let bytes = match encoded.as_str() {
+            Some(encoded) if was_text => BASE64_STANDARD.decode(encoded).ok(),
+            _ => None,
+        };
         match bytes.and_then(|bytes| String::from_utf8(bytes).ok()) {
             Some(text) => manifest["stringData"][key] = text.into(),
             None => manifest["data"][key] = encoded,

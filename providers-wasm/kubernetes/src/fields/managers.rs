@@ -52,9 +52,9 @@ pub struct Manager {
 pub fn managers(live: &Json) -> Vec<Manager> {
     let mut managers: Vec<_> = entries(live).iter().map(Manager::parse).collect();
     let all = fields_of(&managers);
-    managers
-        .iter_mut()
-        .for_each(|manager| manager.fields.learn_parts(&all));
+    for manager in &mut managers {
+        manager.fields.learn_parts(&all);
+    }
     if live["apiVersion"] == "v1" && live["kind"] == "Secret" {
         managers.iter_mut().for_each(Manager::claim_string_data);
     }
@@ -91,8 +91,9 @@ impl Manager {
     /// made from it.
     fn claim_string_data(&mut self) {
         let keys = self.fields.child("f:stringData").clone();
-        keys.children()
-            .for_each(|(key, _)| self.fields.insert(&["f:data", key]));
+        for (key, _) in keys.children() {
+            self.fields.insert(&["f:data", key]);
+        }
     }
 
     /// Whether this is the entry for the server-side applies of a field manager.

@@ -54,24 +54,26 @@ impl FieldSet {
 
     pub fn union<'s>(sets: impl IntoIterator<Item = &'s Self>) -> Self {
         let mut union = Self::default();
-        sets.into_iter().for_each(|set| union.add(set));
+        for set in sets {
+            union.add(set);
+        }
         union
     }
 
     pub fn add(&mut self, other: &Self) {
         self.is_member |= other.is_member;
         self.has_parts |= other.has_parts;
-        other
-            .children
-            .iter()
-            .for_each(|(step, below)| self.children.entry(step.clone()).or_default().add(below));
+        for (step, below) in &other.children {
+            self.children.entry(step.clone()).or_default().add(below);
+        }
     }
 
     pub fn insert(&mut self, path: &[impl AsRef<str>]) {
-        let node = path.iter().fold(self, |node, step| {
+        let mut node = self;
+        for step in path {
             node.has_parts = true;
-            node.children.entry(step.as_ref().to_owned()).or_default()
-        });
+            node = node.children.entry(step.as_ref().to_owned()).or_default();
+        }
         node.is_member = true;
     }
 
@@ -79,9 +81,9 @@ impl FieldSet {
     /// sets may tell them apart.
     pub fn learn_parts(&mut self, all: &Self) {
         self.has_parts |= all.has_parts;
-        self.children
-            .iter_mut()
-            .for_each(|(step, below)| below.learn_parts(all.child(step)));
+        for (step, below) in &mut self.children {
+            below.learn_parts(all.child(step));
+        }
     }
 
     pub fn is_empty(&self) -> bool {
@@ -123,16 +125,19 @@ impl FieldSet {
         keep: &impl Fn(&[&'s str], &'s Self) -> bool,
     ) -> Self {
         let is_member = self.is_member && !path.is_empty() && keep(path, self);
-        let below = |(step, below): (&'s str, &'s Self)| {
+        let mut children = BTreeMap::new();
+        for (step, below) in self.children() {
             path.push(step);
             let kept = below.filter_at(path, keep);
             path.pop();
-            (!kept.is_empty()).then(|| (step.to_owned(), kept))
-        };
+            if !kept.is_empty() {
+                children.insert(step.to_owned(), kept);
+            }
+        }
         Self {
             is_member,
             has_parts: self.has_parts,
-            children: self.children().filter_map(below).collect(),
+            children,
         }
     }
 
@@ -178,18 +183,22 @@ impl FieldSet {
             let source = step::child(from, step);
             match step::child_mut(into, step).filter(|existing| !existing.is_null()) {
                 Some(existing) => below.copy(source, existing),
-                None => below
-                    .extract(source, step)
-                    .into_iter()
-                    .for_each(|value| step::insert(into, step, value)),
+                None => {
+                    if let Some(value) = below.extract(source, step) {
+                        step::insert(into, step, value);
+                    }
+                }
             }
         }
     }
 
     /// The members of the value at `step`, if it has any.
     fn extract(&self, source: &Json, step: &str) -> Option<Json> {
-        if source.is_null() || self.is_whole() {
-            return Some(source.clone()).filter(|value| !value.is_null());
+        if source.is_null() {
+            return None;
+        }
+        if self.is_whole() {
+            return Some(source.clone());
         }
         let mut value = Json::Null;
         self.copy(source, &mut value);
@@ -197,10 +206,9 @@ impl FieldSet {
             // An empty struct can be significant, as in `emptyDir: {}`.
             return (self.is_member && step::is_blank(source)).then(|| source.clone());
         }
-        step::keys(step)
-            .into_iter()
-            .flatten()
-            .for_each(|(name, key)| step::insert(&mut value, &step::field(&name), key));
+        for (name, key) in step::keys(step).unwrap_or_default() {
+            step::insert(&mut value, &step::field(&name), key);
+        }
         Some(value)
     }
 

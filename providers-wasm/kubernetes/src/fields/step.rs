@@ -69,8 +69,14 @@ pub fn follow_mut<'j>(root: &'j mut Json, path: &[impl AsRef<str>]) -> Option<&'
 
 pub fn remove(parent: &mut Json, step: &str) {
     match (parent, name(step)) {
-        (Json::Object(fields), Some(name)) => _ = fields.shift_remove(name),
-        (Json::Array(elements), None) => _ = position(elements, step).map(|at| elements.remove(at)),
+        (Json::Object(fields), Some(name)) => {
+            fields.shift_remove(name);
+        }
+        (Json::Array(elements), None) => {
+            if let Some(at) = position(elements, step) {
+                elements.remove(at);
+            }
+        }
         _ => {}
     }
 }

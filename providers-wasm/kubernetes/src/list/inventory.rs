@@ -112,19 +112,16 @@ fn entry(item: &RawValue, kind: &Kind) -> Result<Option<Entry>> {
         annotations,
         managed_fields,
     } = parse::<Item>(item)?.metadata;
-    let (mut owners, mut annotations) = (
-        owner_references.unwrap_or_default(),
-        annotations.unwrap_or_default(),
-    );
-    owners.extend(
-        annotations
-            .remove(ACCOUNT_UID)
-            .filter(|_| kind.kind == "Secret")
-            .map(|uid| Owner {
-                kind: "ServiceAccount".to_owned(),
-                uid,
-            }),
-    );
+    let mut owners = owner_references.unwrap_or_default();
+    let mut annotations = annotations.unwrap_or_default();
+    if let Some(uid) = annotations.remove(ACCOUNT_UID)
+        && kind.kind == "Secret"
+    {
+        owners.push(Owner {
+            kind: "ServiceAccount".to_owned(),
+            uid,
+        });
+    }
     annotations.retain(|name, _| name == OWNER);
     // A Deployment copies its annotations to its ReplicaSets, which may outlive it.
     let may_be_copy =
@@ -218,10 +215,9 @@ impl Inventory {
         self.entries.sort_by(|a, b| order(&a.id).cmp(&order(&b.id)));
         for (at, entry) in self.entries.iter().enumerate() {
             self.by_uid.insert(entry.uid.clone(), at);
-            entry
-                .owners
-                .iter()
-                .for_each(|owner| self.by_owner.entry(owner.uid.clone()).or_default().push(at));
+            for owner in &entry.owners {
+                self.by_owner.entry(owner.uid.clone()).or_default().push(at);
+            }
         }
     }
 
@@ -282,13 +278,12 @@ impl Recent {
                 error: None,
             }));
         }
-        if self
+        let cached_entries: usize = self
             .inventories
             .values()
             .map(|inventory| inventory.entries.len())
-            .sum::<usize>()
-            > MAX_ENTRIES
-        {
+            .sum();
+        if cached_entries > MAX_ENTRIES {
             self.inventories
                 .retain(|scope, _| !matches!(scope, Scope::Namespace(_)));
         }
@@ -323,15 +318,11 @@ impl Recent {
             .filter(|kind| kind.namespaced == (*scope != Scope::Cluster) && !is_event(kind))
             .cloned()
             .collect();
-        let mut inventory = Inventory::of(
-            &kinds,
-            if let Scope::Namespace(name) = scope {
-                Some(name)
-            } else {
-                None
-            },
-            api,
-        );
+        let namespace = match scope {
+            Scope::Namespace(name) => Some(name.as_str()),
+            Scope::AllNamespaces | Scope::Cluster => None,
+        };
+        let mut inventory = Inventory::of(&kinds, namespace, api);
         inventory
             .gaps
             .extend(failures.iter().map(|(version, error)| Gap {

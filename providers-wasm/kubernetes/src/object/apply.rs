@@ -38,13 +38,10 @@ pub fn run(mut object: Object, mode: Mode<'_>, context: &Context) -> pravo_sdk::
     let api = context.configuration;
     let (target, live) = prerequisites::once_present(&mut object, api, |object| {
         // If only the response was lost, the second request recognizes the object by its mark.
-        send(object, mode, context).or_else(|error| {
-            if error.is_transient() {
-                send(object, mode, context)
-            } else {
-                Err(error)
-            }
-        })
+        match send(object, mode, context) {
+            Err(error) if error.is_transient() => send(object, mode, context),
+            outcome => outcome,
+        }
     })?;
     Claim::store(context, &target.id, &live, Migration::Done);
     jobs::home::note(&live, context);
@@ -125,7 +122,8 @@ fn create_or_adopt(object: &mut Object, target: &Target, context: &Context) -> R
 /// Updates the recorded object. If that is gone, its name must be free or belong to a restored
 /// copy.
 fn update_own(prior: &Object, object: &Object, target: &Target, context: &Context) -> Result<Json> {
-    let (api, claim) = (context.configuration, Claim::load(context));
+    let api = context.configuration;
+    let claim = Claim::load(context);
     let renewed = match claim.migration {
         Migration::Pending => api.get(target)?.and_then(|live| claim.renewed_mark(&live)),
         Migration::Unknown | Migration::Done => None,
@@ -191,10 +189,10 @@ fn take_stale_defaults(object: &Object, update: &Update, error: &Error) -> Resul
         .status()
         .map(Status::invalid_fields)
         .unwrap_or_default();
-    let Some(copy) = (!invalid.is_empty())
-        .then(|| replace::copy(object, update.api).ok())
-        .flatten()
-    else {
+    if invalid.is_empty() {
+        return Ok(false);
+    }
+    let Ok(copy) = replace::copy(object, update.api) else {
         return Ok(false);
     };
     take_over(update, |live| {
@@ -221,12 +219,15 @@ fn take_over(update: &Update, decide: impl Fn(&Json) -> Result<Takeover>) -> Res
             takeover.write(&live, update).map(|()| true)
         }
     };
-    let is_settled =
-        |outcome: &Result<bool>| outcome.as_ref().err().and_then(Error::code) != Some(409);
-    (1..TAKEOVER_ATTEMPTS)
-        .map(|_| attempt())
-        .find(is_settled)
-        .unwrap_or_else(attempt)
+
+    // The server returns 409 if the object has changed between the read and the write.
+    for _ in 1..TAKEOVER_ATTEMPTS {
+        match attempt() {
+            Err(error) if error.code() == Some(409) => {}
+            outcome => return outcome,
+        }
+    }
+    attempt()
 }
 
 fn write(prior: &Object, object: &Object, mut update: Update, context: &Context) -> Result<Json> {
@@ -240,9 +241,8 @@ fn write(prior: &Object, object: &Object, mut update: Update, context: &Context)
 /// Forwards the server's warnings, unless a dry run has already shown them.
 fn forward(warnings: Vec<String>, object: &Object, context: &Context) {
     if object.unchecked.known().is_some() {
-        object
-            .warnings(warnings)
-            .into_iter()
-            .for_each(|warning| context.warn(warning));
+        for warning in object.warnings(warnings) {
+            context.warn(warning);
+        }
     }
 }

@@ -78,7 +78,9 @@ impl Claim {
         }
         // The record has come from another root. Its next update marks the object as this project's.
         let owner = &context.configuration.owner;
-        if let Some(project) = project_of(owner).filter(|_| is_other_project(&claim.mark, owner)) {
+        if let Some(project) = project_of(owner)
+            && is_other_project(&claim.mark, owner)
+        {
             let (_, mark) = for_project(Some(project), Some(claim.manager().to_owned()));
             claim.previous_mark = Some(std::mem::replace(&mut claim.mark, mark));
         }
@@ -150,7 +152,10 @@ impl Claim {
 
     /// The object whose namespace a manifest without one keeps.
     pub fn predecessor(&self) -> Option<Id> {
-        Id::parse(&self.id).filter(|_| !self.named_namespace)
+        if self.named_namespace {
+            return None;
+        }
+        Id::parse(&self.id)
     }
 
     pub fn manager(&self) -> &str {

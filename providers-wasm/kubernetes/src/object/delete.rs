@@ -45,9 +45,10 @@ fn policy(object: &Object) -> &str {
 
 /// Whether a live object is the one that the record stands for.
 fn is_recorded(live: &Json, object: &Object, context: &Context) -> bool {
-    mark(live).map_or(live["metadata"]["uid"].as_str() == object.uid(), |mark| {
-        Claim::load(context).expects(mark)
-    })
+    match mark(live) {
+        Some(mark) => Claim::load(context).expects(mark),
+        None => live["metadata"]["uid"].as_str() == object.uid(),
+    }
 }
 
 /// Whether this project created an object. Earlier releases used the bare field manager as the
@@ -173,13 +174,11 @@ pub fn deletion_blocker(live: &Json) -> String {
     let lists = ["metadata", "spec"]
         .into_iter()
         .filter_map(|part| live[part]["finalizers"].as_array());
-    match lists
-        .flatten()
-        .filter_map(Json::as_str)
-        .collect::<Vec<_>>()
-        .join(", ")
-    {
-        finalizers if finalizers.is_empty() => "it is terminating".to_owned(),
-        finalizers => format!("it has the finalizers {finalizers}"),
+    let names: Vec<_> = lists.flatten().filter_map(Json::as_str).collect();
+    let finalizers = names.join(", ");
+    if finalizers.is_empty() {
+        "it is terminating".to_owned()
+    } else {
+        format!("it has the finalizers {finalizers}")
     }
 }

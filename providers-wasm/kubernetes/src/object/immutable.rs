@@ -99,10 +99,8 @@ const QUANTITIES: [&str; 4] = ["divisor", "limits", "requests", "sizeLimit"];
 /// The immutable fields whose known values differ from the object's. The manifest of an imported
 /// object is a reconstruction, so what the new one lacks may never have been set.
 pub fn changes(prior: &Object, manifest: &Value, is_imported: bool) -> Vec<Path> {
-    let (old, new) = (
-        with_encoded_data(&prior.manifest),
-        with_encoded_data(manifest),
-    );
+    let old = with_encoded_data(&prior.manifest);
+    let new = with_encoded_data(manifest);
     let comparison = Comparison {
         skipped: if is_core(&old, "Pod") {
             &MUTABLE_IN_A_POD
@@ -129,10 +127,8 @@ pub fn changes(prior: &Object, manifest: &Value, is_imported: bool) -> Vec<Path>
 }
 
 fn fields(prior: &Object, manifest: &Value) -> Vec<&'static str> {
-    let (group, kind) = (
-        group_of(prior.field(&["apiVersion"])),
-        prior.field(&["kind"]),
-    );
+    let group = group_of(prior.field(&["apiVersion"]));
+    let kind = prior.field(&["kind"]);
     let known = IMMUTABLE
         .iter()
         .filter(|(of, kinds, _)| *of == group && kinds.contains(&kind));
@@ -171,7 +167,9 @@ fn with_encoded_data(manifest: &Value) -> Value {
         });
         let data = manifest.attribute("data");
         let mut merged = data.as_map().cloned().unwrap_or_default();
-        encoded.for_each(|(key, value)| _ = merged.insert(key, value));
+        for (key, value) in encoded {
+            merged.insert(key, value);
+        }
         let is_open = texts.is_unknown() || data.is_unknown();
         fields.insert(
             "data".into(),
@@ -221,14 +219,16 @@ impl Comparison {
                     Some(list.as_list().unwrap_or_default())
                         .filter(|list| list.len() == elements.len())
                 });
-                old.or(live).is_none()
-                    || elements.iter().enumerate().any(|(index, new)| {
-                        let at = |list: Option<&'v [Value]>| {
-                            list.and_then(|list| list.get(index))
-                                .unwrap_or(&Value::Null)
-                        };
-                        self.differs([at(old), new, at(live)], names)
-                    })
+                if old.is_none() && live.is_none() {
+                    return true;
+                }
+                elements.iter().enumerate().any(|(index, new)| {
+                    let at = |list: Option<&'v [Value]>| {
+                        list.and_then(|list| list.get(index))
+                            .unwrap_or(&Value::Null)
+                    };
+                    self.differs([at(old), new, at(live)], names)
+                })
             }
             _ if QUANTITIES.contains(&name) || QUANTITIES.contains(&parent) => ![old, live]
                 .map(quantity::parse)

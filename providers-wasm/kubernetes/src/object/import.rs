@@ -57,7 +57,8 @@ pub fn is_unchanged(prior: &Object, planned: &Object, context: &Context) -> bool
 
 /// Marks an imported object, and leaves all other fields with their managers.
 pub fn set_mark(imported: &Object, context: &Context) -> Result<()> {
-    let (api, claim) = (context.configuration, Claim::load(context));
+    let api = context.configuration;
+    let claim = Claim::load(context);
     let target = imported.location(api)?;
     let live = api::object(Request::get(api.url(&target)).send())?;
     let live = dropped_versions::repair_once(&live, &target, api)?.unwrap_or(live);
@@ -111,19 +112,23 @@ fn find(id: &Id, api: &Api) -> Result<(Target, Json)> {
         )?;
         Ok((target, live))
     };
-    let (target, live) = read(api.search(
-        Some(id.group.as_str()).filter(|group| !group.is_empty()),
-        &id.kind,
-    )?)?;
+    let group = if id.group.is_empty() {
+        None
+    } else {
+        Some(id.group.as_str())
+    };
+    let (target, live) = read(api.search(group, &id.kind)?)?;
     let own = mark(&live).map(manager_of).unwrap_or_default();
     let installer = managers(&live)
         .into_iter()
         .rfind(|manager| manager.is_installer() || manager.is(own));
-    match installer.filter(|installer| installer.api_version != target.kind.api_version) {
-        Some(installer) => found(api.kind(&installer.api_version, &target.id.kind))?
-            .map_or(Ok((target, live)), read),
-        None => Ok((target, live)),
+    if let Some(installer) = installer
+        && installer.api_version != target.kind.api_version
+        && let Some(kind) = found(api.kind(&installer.api_version, &target.id.kind))?
+    {
+        return read(kind);
     }
+    Ok((target, live))
 }
 
 fn other_project(target: &Target, live: &Json, api: &Api) -> Option<Diagnostic> {
@@ -144,19 +149,16 @@ fn other_project(target: &Target, live: &Json, api: &Api) -> Option<Diagnostic> 
 /// have objects that are not imported.
 fn helm_release(live: &Json, api: &Api) -> Option<Diagnostic> {
     let annotations = &live["metadata"]["annotations"];
-    let (name, namespace) = (
-        annotations[HELM_RELEASE].as_str()?,
-        annotations["meta.helm.sh/release-namespace"].as_str()?,
-    );
+    let name = annotations[HELM_RELEASE].as_str()?;
+    let namespace = annotations["meta.helm.sh/release-namespace"].as_str()?;
     // The command is meant to be pasted into a shell.
-    let is_plain = |text: &&str| {
+    let is_plain = |text: &str| {
         text.chars()
             .all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '.'))
     };
-    let (name, namespace) = (
-        Some(name).filter(is_plain)?,
-        Some(namespace).filter(is_plain)?,
-    );
+    if !is_plain(name) || !is_plain(namespace) {
+        return None;
+    }
     let detail = format!(
         "helm uninstall would delete its objects, and helm upgrade would change them. Once pravo \
          has all of them, make Helm forget the release:\nkubectl delete secret --namespace \

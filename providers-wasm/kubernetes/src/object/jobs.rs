@@ -34,9 +34,11 @@ pub fn has_finished(live: &Json) -> bool {
 }
 
 fn time_to_live(live: &Json) -> Option<Duration> {
+    if !is_job(live) {
+        return None;
+    }
     live["spec"]["ttlSecondsAfterFinished"]
         .as_u64()
-        .filter(|_| is_job(live))
         .map(Duration::from_secs)
 }
 
@@ -55,9 +57,13 @@ pub fn has_removed_itself(object: &Object) -> bool {
 
 /// The recorded object, if it is a Job with a time to live.
 fn expiring_job(object: &Object) -> Option<Json> {
-    (object.field(&["kind"]) == "Job")
-        .then(|| object.object.to_json().ok())
-        .flatten()
+    if object.field(&["kind"]) != "Job" {
+        return None;
+    }
+    object
+        .object
+        .to_json()
+        .ok()
         .filter(|job| time_to_live(job).is_some())
 }
 

@@ -36,8 +36,10 @@ impl Change<'_> {
     /// Returns a warning for each other manager that still owns removed fields.
     pub fn kept_by_managers(&self) -> Vec<Diagnostic> {
         let warning = |other: &Manager| {
-            let kept = Some(other.fields.within(self.old).outside(self.new))
-                .filter(|kept| !kept.is_empty())?;
+            let kept = other.fields.within(self.old).outside(self.new);
+            if kept.is_empty() {
+                return None;
+            }
             let detail = format!(
                 "{:?} has set them too: {}. To remove them, use kubectl edit.",
                 other.name,

@@ -294,16 +294,17 @@ impl Object {
     /// The path of a field that the server has named. The host quotes the line that sets it, so
     /// this is `None` if that may show a secret.
     fn field_to_show(&self, field: &str) -> Option<Path> {
-        let path = field_path::below(
-            "manifest",
-            Some(field_path::resolve(&self.manifest, field))
-                .filter(|path| !path.steps().is_empty())?,
-        );
+        let in_manifest = field_path::resolve(&self.manifest, field);
+        if in_manifest.steps().is_empty() {
+            return None;
+        }
+        let path = field_path::below("manifest", in_manifest);
         let overlaps = |secret: &Path| secret.contains(&path) || path.contains(secret);
-        (!secrets::paths(&pravo_sdk::Object::to_value(self))
-            .iter()
-            .any(overlaps))
-        .then_some(path)
+        let secret_paths = secrets::paths(&pravo_sdk::Object::to_value(self));
+        if secret_paths.iter().any(overlaps) {
+            return None;
+        }
+        Some(path)
     }
 }
 
@@ -385,7 +386,8 @@ impl Resource for Object {
             .known()
             .is_some_and(|wait| wait.rollout == Attr::from(true));
         if let Some(kind) = text(&config.manifest, &["kind"])
-            .filter(|kind| awaits_rollout && !ROLLED_OUT.contains(kind))
+            && awaits_rollout
+            && !ROLLED_OUT.contains(&kind)
         {
             diagnostics.push(
                 Diagnostic::error(

@@ -88,13 +88,10 @@ fn dry_run_all(plans: &mut [(&mut Plan<Object>, &Context)]) {
     let Some(api) = plans.first().map(|(_, context)| context.configuration) else {
         return;
     };
-    let (mut asked, mut requests) = (Vec::new(), Vec::new());
+    let mut asked = Vec::new();
+    let mut requests = Vec::new();
     for (index, (plan, context)) in plans.iter_mut().enumerate() {
-        (
-            plan.planned.unchecked,
-            plan.planned.prerequisite,
-            plan.planned.conflicts,
-        ) = (Attr::Null, Attr::Null, Attr::Null);
+        plan.planned.clear_plan_notes();
         plan.planned.preexisting = plan
             .prior
             .as_ref()
@@ -117,7 +114,7 @@ fn dry_run_all(plans: &mut [(&mut Plan<Object>, &Context)]) {
     let mut accepted = BTreeSet::new();
     for ((index, plan, context, dry_run), outcome) in asked.into_iter().zip(api::send_all(requests))
     {
-        let live = dry_run.reads.then(|| objects.next()).flatten();
+        let live = if dry_run.reads { objects.next() } else { None };
         let target = dry_run.target.clone();
         let concluded = live.unwrap_or(Ok(None)).and_then(|live| {
             if dry_run.stand_ins.is_empty() {
@@ -128,7 +125,9 @@ fn dry_run_all(plans: &mut [(&mut Plan<Object>, &Context)]) {
             }
         });
         match concluded {
-            Ok(true) => _ = accepted.insert(index),
+            Ok(true) => {
+                accepted.insert(index);
+            }
             Ok(false) => {}
             Err(error) => refused(plan, context, Some(&target), &error),
         }
@@ -216,7 +215,8 @@ fn prepare<'a>(
     plan: &mut Plan<Object>,
     context: &Context<'a>,
 ) -> Result<Option<(DryRun<'a>, Request)>> {
-    let (api, claim) = (context.configuration, Claim::load(context));
+    let api = context.configuration;
+    let claim = Claim::load(context);
     if let Some(prior) = &plan.prior
         && let Some(before) = prior.parsed_id()
     {
@@ -267,7 +267,8 @@ impl<'a> DryRun<'a> {
         context: &Context<'a>,
         stand_ins: StandIns,
     ) -> Result<(Self, Request)> {
-        let (api, claim) = (context.configuration, Claim::load(context));
+        let api = context.configuration;
+        let claim = Claim::load(context);
         let filled = (!stand_ins.is_empty()).then(|| Object {
             manifest: stand_ins.manifest.clone(),
             ..plan.planned.clone()
@@ -332,7 +333,8 @@ fn conclude_with_stand_ins<'a>(
             break;
         }
         let (corrected, request) = DryRun::new(plan, context, dry_run.stand_ins)?;
-        (dry_run, outcome) = (corrected, request.send());
+        outcome = request.send();
+        dry_run = corrected;
     }
     let manifest = std::mem::replace(
         &mut plan.planned.manifest,
@@ -341,7 +343,8 @@ fn conclude_with_stand_ins<'a>(
     let concluded = conclude(plan, context, dry_run, live, outcome);
     let planned = &mut plan.planned;
     let was_accepted = !planned.object.is_unknown();
-    (planned.manifest, planned.object) = (manifest, Value::Unknown);
+    planned.manifest = manifest;
+    planned.object = Value::Unknown;
     // An object in an unknown namespace was tried in the default one, which may be missing or closed.
     let is_elsewhere =
         plan.prior.is_none() && part(&planned.manifest, &["metadata", "namespace"]).is_unknown();
@@ -356,7 +359,9 @@ fn conclude_with_stand_ins<'a>(
     } else if planned.unchecked.known().is_none() {
         unchecked(plan, "a part of it is not known yet");
     }
-    if let Some(prior) = plan.prior.as_ref().filter(|_| was_accepted) {
+    if let Some(prior) = &plan.prior
+        && was_accepted
+    {
         plan.replace
             .extend(replace::for_unknown(prior, &plan.planned.manifest));
     } else if plan.replace.is_empty() {
@@ -423,23 +428,16 @@ pub fn expect(plan: &mut Plan<Object>, answer: Value, prior: &Value) {
     let planned = &mut plan.planned;
     planned.object = forecast(answer, &planned.manifest, prior);
     // A stand-in may lack the fields of the real value.
-    if let Some(paths) = planned
-        .sensitive
-        .known()
-        .filter(|_| plan.config.manifest.is_wholly_known())
+    if let Some(paths) = planned.sensitive.known()
+        && plan.config.manifest.is_wholly_known()
     {
         plan.diagnostics.0.extend(secrets::unmatched(
             paths,
             &pravo_sdk::Object::to_value(planned),
         ));
     }
-    for (path, _) in planned
-        .wait
-        .known()
-        .and_then(|wait| wait.fields.known())
-        .into_iter()
-        .flatten()
-    {
+    let awaited_fields = planned.wait.known().and_then(|wait| wait.fields.known());
+    for (path, _) in awaited_fields.into_iter().flatten() {
         forget(
             &mut planned.object,
             &pattern_steps(path).unwrap_or_default(),
@@ -464,9 +462,9 @@ pub fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Targe
         );
     }
     let is_replacement = plan.prior.is_none() && !Claim::load(context).id.is_empty();
-    if let Some(status) = error
-        .status()
-        .filter(|status| is_replacement && status.is_about_allocation())
+    if let Some(status) = error.status()
+        && is_replacement
+        && status.is_about_allocation()
     {
         plan.diagnostics
             .push(replace::allocation_warning(&plan.planned, status));
@@ -505,10 +503,10 @@ pub fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Targe
         path,
         ..
     } = plan.planned.failure("plan", error, context.configuration);
-    let detail = plan
-        .prior
-        .iter()
-        .fold(detail, |detail, prior| prior.redact(&detail));
+    let detail = match &plan.prior {
+        Some(prior) => prior.redact(&detail),
+        None => detail,
+    };
     match target.and_then(|target| obstacle(&plan.planned, target, error, context)) {
         // Only the host knows whether this plan changes that object. If not, it turns the warning
         // into an error.

@@ -176,18 +176,17 @@ impl<'a> Planner<'a> {
             self.plan.planned = self.prior.clone();
             return Ok(());
         }
-        warnings.into_iter().for_each(|warning| self.warn(warning));
-        let (id, manifest) = (&self.update.target.id, &self.plan.planned.manifest);
-        self.plan.diagnostics.0.extend(
-            Scaling {
-                id,
-                before: &self.prior.object,
-                after: &answer,
-                manifest,
-                orphans: false,
-            }
-            .check(),
-        );
+        for warning in warnings {
+            self.warn(warning);
+        }
+        let scaling = Scaling {
+            id: &self.update.target.id,
+            before: &self.prior.object,
+            after: &answer,
+            manifest: &self.plan.planned.manifest,
+            orphans: false,
+        };
+        self.plan.diagnostics.0.extend(scaling.check());
         expect(self.plan, answer, &self.prior.object);
         Ok(())
     }
@@ -196,7 +195,8 @@ impl<'a> Planner<'a> {
     /// The record must have all of its fields, because those are the ones that are checked for
     /// drift.
     fn is_as_imported(&self, old: &Json, new: &Json, answer: &Value) -> Result<bool> {
-        let (planned, prior) = (&self.plan.planned, self.prior);
+        let planned = &self.plan.planned;
+        let prior = self.prior;
         let with_new_settings = Object {
             manifest: prior.manifest.clone(),
             object: prior.object.clone(),
@@ -226,8 +226,11 @@ impl<'a> Planner<'a> {
         }
         let is_worth_asking =
             is_built_in(&probe.target.kind.api_version) && probe.body != self.update.body;
-        is_worth_asking
-            .then(|| probe.send(true))?
+        if !is_worth_asking {
+            return None;
+        }
+        probe
+            .send(true)
             .err()?
             .status()?
             .only_immutable()
@@ -270,12 +273,13 @@ impl<'a> Planner<'a> {
             return Ok(false);
         };
         let all = managers(&live);
-        let owned = match self.takeover.is_empty() {
-            true => fields_of(&all),
-            false => FieldSet::union(&[
+        let owned = if self.takeover.is_empty() {
+            fields_of(&all)
+        } else {
+            FieldSet::union(&[
                 self.takeover.foreign.clone(),
                 fields_of(&all).within(&self.update.body),
-            ]),
+            ])
         };
         Ok(self.takeover.removes_content()
             || invalid
@@ -317,9 +321,9 @@ fn content(object: &Value) -> Result<Json> {
     let mut object = object.to_json()?;
     manifest::remove(&mut object, "status");
     for name in ["resourceVersion", "generation"] {
-        object
-            .get_mut("metadata")
-            .and_then(|metadata| manifest::remove(metadata, name));
+        if let Some(metadata) = object.get_mut("metadata") {
+            manifest::remove(metadata, name);
+        }
     }
     Ok(object)
 }

@@ -49,7 +49,8 @@ pub fn reasons(live: &Json, with_events: bool, api: &Api) -> Vec<String> {
         }
     }
     // A quota or a policy keeps Pods from being created at all.
-    let mut lines = Vec::from_iter(explain(condition(live, "ReplicaFailure")));
+    let mut lines = Vec::new();
+    lines.extend(explain(condition(live, "ReplicaFailure")));
     let refusals = events_of(live).into_iter().rev();
     lines.extend(
         refusals
@@ -141,12 +142,16 @@ fn explain(state: &Json) -> Option<String> {
 }
 
 fn of_pod(pod: &Json) -> Vec<String> {
-    let (status, scheduled) = (&pod["status"], condition(pod, "PodScheduled"));
+    let status = &pod["status"];
+    let scheduled = condition(pod, "PodScheduled");
     let containers = ["initContainerStatuses", "containerStatuses"]
         .into_iter()
         .flat_map(|list| status[list].as_array().into_iter().flatten());
-    let mut reasons = Vec::from_iter(explain(status));
-    reasons.extend(explain(scheduled).filter(|_| scheduled["status"] == "False"));
+    let mut reasons = Vec::new();
+    reasons.extend(explain(status));
+    if scheduled["status"] == "False" {
+        reasons.extend(explain(scheduled));
+    }
     reasons.extend(containers.filter_map(of_container));
     if reasons.is_empty() && status["phase"] == "Failed" {
         reasons.push("Failed".to_owned());
@@ -155,7 +160,8 @@ fn of_pod(pod: &Json) -> Vec<String> {
 }
 
 fn of_container(status: &Json) -> Option<String> {
-    let (name, state) = (status["name"].as_str()?, &status["state"]);
+    let name = status["name"].as_str()?;
+    let state = &status["state"];
     let exit = |state: &Json| {
         let code = state["terminated"]["exitCode"]
             .as_i64()

@@ -48,14 +48,16 @@ pub fn once_present<T>(
     } else {
         PREREQUISITES
     });
-    let (mut attempts, mut awaited) = (0, None);
+    let mut attempts = 0;
+    let mut awaited = None;
     let outcome = Wait::new(
         format!("what {} needs on {}", object.title(), api.server),
         limit,
     )
     .until(|| {
         api.discovered.forget_failures();
-        (attempts, awaited) = (attempts + 1, None);
+        attempts += 1;
+        awaited = None;
         let error = match attempt(object) {
             Ok(applied) => return Ok(Poll::Ready(applied)),
             Err(error) => error,
@@ -73,9 +75,9 @@ pub fn once_present<T>(
         awaited = Some(obstacle.needed);
         Ok(Poll::Pending(obstacle.state))
     });
-    api.given_up
-        .borrow_mut()
-        .extend(awaited.map(|needed| (needed, limit)));
+    if let Some(needed) = awaited {
+        api.given_up.borrow_mut().insert(needed, limit);
+    }
     outcome
 }
 

@@ -31,46 +31,64 @@ pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Ob
         .collect();
     let states = recorded
         .iter()
-        .map(|(object, _)| Some(&object.object).filter(|_| !needs_whole(object, api)));
+        .map(|(object, _)| (!needs_whole(object, api)).then_some(&object.object));
     let wanted: Vec<_> = targets
         .iter()
         .zip(states)
         .filter_map(|(target, state)| Some((target.as_ref().ok()?.as_ref()?, state)))
         .collect();
     let mut answers = api.get_changed(&wanted).into_iter();
-    let mut exists =
-        |object: &mut Object, context: &Context, target: Result<Option<Target>>| -> Result<bool> {
-            let Some(target) = target? else {
-                return Ok(false);
-            };
-            let live = answers.next().transpose()?.flatten().filter(|live| {
-                !(jobs::is_removing_itself(live) && jobs::has_removed_itself(object))
-            });
-            if live.is_none() && object.uid().is_none() {
-                return jobs::killed::recover(object, &target, context);
-            }
-            if let Some(live) = live {
-                let uid = object.uid().map(str::to_owned);
-                if refresh(object, &target, live, context)? {
-                    jobs::home::refresh(object, uid.as_deref(), context);
-                    return Ok(true);
-                }
-            }
-            Ok(jobs::has_removed_itself(object) && !jobs::home::is_lost(object, context)?)
+
+    let mut results = Vec::with_capacity(recorded.len());
+    for ((mut object, context), target) in recorded.into_iter().zip(targets) {
+        // Only the records whose kind was found have an answer.
+        let exists = match target {
+            Ok(Some(target)) => answers
+                .next()
+                .unwrap_or(Ok(None))
+                .and_then(|live| refresh_or_recover(&mut object, &target, live, context)),
+            Ok(None) => Ok(false),
+            Err(error) => Err(error),
         };
-    let read = |((mut object, context), target)| match exists(&mut object, context, target) {
-        Ok(true) => {
-            object.note_contents();
-            Ok(Some(object))
+        results.push(match exists {
+            Ok(true) => {
+                object.note_contents();
+                Ok(Some(object))
+            }
+            Ok(false) => {
+                // The claim ends with the object.
+                context.set_private([]);
+                Ok(None)
+            }
+            Err(error) => Err(object.failure("read", &error, api).into()),
+        });
+    }
+    results
+}
+
+/// Updates a record from `live`, the object that now has its name. Returns whether the record
+/// stays, which it may for a Job that has deleted itself after it finished.
+fn refresh_or_recover(
+    object: &mut Object,
+    target: &Target,
+    live: Option<Json>,
+    context: &Context,
+) -> Result<bool> {
+    // A finished Job that only waits for its Pods to be deleted counts as gone.
+    let live =
+        live.filter(|live| !(jobs::is_removing_itself(live) && jobs::has_removed_itself(object)));
+    if live.is_none() && object.uid().is_none() {
+        return jobs::killed::recover(object, target, context);
+    }
+
+    if let Some(live) = live {
+        let uid = object.uid().map(str::to_owned);
+        if refresh(object, target, live, context)? {
+            jobs::home::refresh(object, uid.as_deref(), context);
+            return Ok(true);
         }
-        Ok(false) => {
-            // The claim ends with the object.
-            context.set_private([]);
-            Ok(None)
-        }
-        Err(error) => Err(object.failure("read", &error, api).into()),
-    };
-    recorded.into_iter().zip(targets).map(read).collect()
+    }
+    Ok(jobs::has_removed_itself(object) && !jobs::home::is_lost(object, context)?)
 }
 
 /// Whether an object has to be compared even if its `resourceVersion` is the same. The server
@@ -139,16 +157,17 @@ fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) 
             (object.manifest, object.object) =
                 observe(&object.manifest, &object.object, live, &target.kind)?;
         }
-        inspected.map_or(Ok(()), |live| {
-            show_additions(object, &live, &claim, context.configuration)
-        })?;
+        if let Some(live) = inspected {
+            show_additions(object, &live, &claim, context.configuration)?;
+        }
     }
     show_deletion(object);
     Ok(true)
 }
 
 fn show_additions(object: &mut Object, live: &Json, claim: &Claim, api: &Api) -> Result<()> {
-    let (all, detection) = (managers(live), object.detection(api));
+    let all = managers(live);
+    let detection = object.detection(api);
     let others = all
         .iter()
         .filter(|manager| detection.covers(manager) && !manager.is(claim.manager()));

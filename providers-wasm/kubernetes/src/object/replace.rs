@@ -90,10 +90,10 @@ pub fn for_refusal(
     api: &Api,
     diagnostics: &mut Diagnostics,
 ) -> Result<Vec<Path>> {
-    let fields = refusal
-        .immutable_fields()
-        .filter(|_| prior.manifest != planned.manifest)
-        .ok_or_else(|| Error::Status(refusal.clone()))?;
+    let fields = match refusal.immutable_fields() {
+        Some(fields) if prior.manifest != planned.manifest => fields,
+        _ => return Err(Error::Status(refusal.clone())),
+    };
     let declined = |reason: &str| Error::Other(format!("{refusal}\n{reason}\n{REPLACE_ANYWAY}"));
     if holds_data(prior) {
         return Err(declined(HOLDS_DATA));
@@ -128,7 +128,9 @@ pub fn for_refusal(
 /// If the object may hold data.
 pub fn without_server(prior: &Object, manifest: &Value, claim: &Claim) -> Result<Vec<Path>> {
     let mut paths = immutable::changes(prior, manifest, claim.migration == Migration::Pending);
-    if let Some(path) = paths.first().filter(|_| holds_data(prior)) {
+    if let Some(path) = paths.first()
+        && holds_data(prior)
+    {
         return Err(Error::Other(format!(
             "{path} cannot be changed.\n{HOLDS_DATA}\n{REPLACE_ANYWAY}"
         )));
@@ -243,6 +245,8 @@ fn without_allocated(value: &Value) -> Value {
 /// that neither of them sets.
 fn changed_path(field: &str, old: &Value, new: &Value) -> Path {
     let mut fields = pattern_steps(field).unwrap_or_default();
-    while part(old, &fields) == part(new, &fields) && fields.pop().is_some() {}
+    while !fields.is_empty() && part(old, &fields) == part(new, &fields) {
+        fields.pop();
+    }
     manifest::path(&fields)
 }

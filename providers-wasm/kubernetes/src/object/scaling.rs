@@ -26,8 +26,11 @@ impl Scaling<'_> {
     /// It is an error to lose claims or orphaned Pods because the manifest leaves out `replicas`.
     /// Other losses get a warning.
     pub fn check(&self) -> Option<Diagnostic> {
-        let (id, old, new) = (self.id, ordinals(self.before)?, ordinals(self.after)?);
-        let (before, after) = (old.end - old.start, new.end - new.start);
+        let id = self.id;
+        let old = ordinals(self.before)?;
+        let new = ordinals(self.after)?;
+        let before = old.end - old.start;
+        let after = new.end - new.start;
         let claims = self.lost_claims(old, &new);
         let is_implicit = after < before && part(self.manifest, &["spec", "replicas"]).is_null();
         if !is_implicit {
@@ -63,11 +66,13 @@ impl Scaling<'_> {
 
     /// Describes the claims that the cluster deletes with the Pods that are no longer needed.
     fn lost_claims(&self, old: Range<i64>, new: &Range<i64>) -> Option<String> {
-        text(
+        let when_scaled = text(
             self.after,
             &["spec", "persistentVolumeClaimRetentionPolicy", "whenScaled"],
-        )
-        .filter(|policy| *policy == "Delete")?;
+        );
+        if when_scaled != Some("Delete") {
+            return None;
+        }
         let templates = part(self.before, &["spec", "volumeClaimTemplates"]).as_list()?;
         let templates: Vec<_> = templates
             .iter()
@@ -106,10 +111,8 @@ pub fn ordinals(object: &Value) -> Option<Range<i64>> {
         Value::Number(number) => number.to_string().parse::<i32>().ok().map(i64::from),
         _ => None,
     };
-    let (start, replicas) = (
-        number(&["spec", "ordinals", "start"], 0)?,
-        number(&["spec", "replicas"], 1)?,
-    );
+    let start = number(&["spec", "ordinals", "start"], 0)?;
+    let replicas = number(&["spec", "replicas"], 1)?;
     matches!(
         kind,
         ("apps", "Deployment" | "ReplicaSet" | "StatefulSet") | ("", "ReplicationController")

@@ -29,7 +29,8 @@ pub fn run(
     context: &Context,
 ) -> pravo_sdk::Result<()> {
     let api = context.configuration;
-    let (mut last_seen, mut polls) = (applied, 0);
+    let mut last_seen = applied;
+    let mut polls = 0;
     let waited =
         Wait::new(format!("{} on {}", target.id, api.server), object.timeout()).until(|| {
             polls += 1;

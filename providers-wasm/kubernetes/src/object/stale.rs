@@ -35,7 +35,8 @@ fn collect(
     owned: &FieldSet,
     stale: &mut FieldSet,
 ) {
-    let (value, owners) = (step::follow(live, path), owned.follow(path));
+    let value = step::follow(live, path);
+    let owners = owned.follow(path);
     if value.is_null()
         || path
             .first()

@@ -54,7 +54,8 @@ impl Takeover {
         update: &Update,
         live: &Json,
     ) -> Result<Self> {
-        let (mut old, new) = (body(&prior.manifest, &claim.mark)?, &update.body);
+        let mut old = body(&prior.manifest, &claim.mark)?;
+        let new = &update.body;
         if claim.migration == Migration::Pending {
             restore_withheld(
                 &mut old,
@@ -64,11 +65,9 @@ impl Takeover {
                 )?,
             );
         }
-        let (all, applied, detection) = (
-            managers(live),
-            last_applied(live),
-            planned.detection(update.api),
-        );
+        let all = managers(live);
+        let applied = last_applied(live);
+        let detection = planned.detection(update.api);
         let mut takeover = Self::default();
         for manager in &all {
             let remaining = if claim.succeeds(manager, &all) {
@@ -101,8 +100,10 @@ impl Takeover {
 
     /// Takes the fields of a manager that only the recorded manifest has, and returns the rest.
     fn take_additions(&mut self, manager: &Manager, old: &Json, new: &Json) -> Option<FieldSet> {
-        let added = Some(removable(&manager.fields).within(old).outside(new))
-            .filter(|added| !added.is_empty())?;
+        let added = removable(&manager.fields).within(old).outside(new);
+        if added.is_empty() {
+            return None;
+        }
         self.conflicts.extend(
             added
                 .paths()
@@ -176,9 +177,8 @@ impl Takeover {
         for (at, (entry, manager)) in entries(live).iter().zip(&all).enumerate() {
             match self.remaining.get(at).and_then(Option::as_ref) {
                 _ if manager.is(&update.manager) => own_entry = entry.clone(),
-                Some(fields) => {
-                    rewritten.extend((!fields.is_empty()).then(|| with_fields(entry, fields)))
-                }
+                Some(fields) if fields.is_empty() => {}
+                Some(fields) => rewritten.push(with_fields(entry, fields)),
                 None => rewritten.push(entry.clone()),
             }
         }
@@ -211,19 +211,17 @@ fn restore_withheld(recorded: &mut Json, installed: &Json) {
 /// else owns something in it, but a list element only if they own the element itself.
 fn prune(answer: &mut Json, removed: &FieldSet, foreign: &FieldSet, body: &Json, copy: &Json) {
     for (step, removed) in removed.children() {
-        let (foreign, body, default) = (
-            foreign.child(step),
-            step::child(body, step),
-            step::child(copy, step),
-        );
+        let foreign = foreign.child(step);
+        let body = step::child(body, step);
+        let default = step::child(copy, step);
         // The server restores what it has allocated, and the labels that it adds itself.
         let is_held = step::name(step).map_or(foreign.is_member(), |name| {
             !foreign.is_empty() || name == "labels" || ALLOCATED.contains(&name)
         });
         if is_held || !body.is_null() {
-            step::child_mut(answer, step)
-                .into_iter()
-                .for_each(|answer| prune(answer, removed, foreign, body, default));
+            if let Some(child) = step::child_mut(answer, step) {
+                prune(child, removed, foreign, body, default);
+            }
             if body.is_null() && step::is_blank(step::child(answer, step)) {
                 step::remove(answer, step);
             }

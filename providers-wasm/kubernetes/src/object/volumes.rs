@@ -30,7 +30,8 @@ pub fn smaller_claims(
     {
         return None;
     }
-    let (mut listed, mut names) = (None, Vec::new());
+    let mut listed = None;
+    let mut names = Vec::new();
     for (template, new) in templates(manifest) {
         let old = templates(before).find(|(name, _)| *name == template);
         if old.is_none_or(|(_, old)| old >= new) {

@@ -51,7 +51,8 @@ fn square(x: &[u64], shift: u8, modulus: &[u64], factor: u64) -> Vec<u64> {
     let mut sum = 0;
     for column in 0..2 * length {
         let span = (column + 1).saturating_sub(length)..length.min(column + 1);
-        let (terms, half) = (&x[span.clone()], span.len() / 2);
+        let terms = &x[span.clone()];
+        let half = span.len() / 2;
         let middle = if terms.len() % 2 == 1 {
             terms[half] * terms[half]
         } else {

@@ -54,13 +54,12 @@ pub fn write(key: &Key) -> Fallible<String> {
     };
     // The two check numbers only detect a wrong passphrase. Fixed values make state upgrades
     // deterministic.
-    let (check, comment) = (vec![0; 8], string(""));
+    let check = vec![0; 8];
+    let comment = string("");
     let mut private = [check, fields.concat(), comment].concat();
     private.extend((1..8).take(private.len().next_multiple_of(8) - private.len()));
-    let (unencrypted, count) = (
-        ["none", "none", ""].map(string).concat(),
-        1_u32.to_be_bytes(),
-    );
+    let unencrypted = ["none", "none", ""].map(string).concat();
+    let count = 1_u32.to_be_bytes();
     Ok(to_pem(
         LABEL,
         &[

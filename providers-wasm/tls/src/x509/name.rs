@@ -192,7 +192,12 @@ fn escape(text: &str) -> String {
             || (at == 0 && matches!(c, ' ' | '#'))
             || (at + 1 == text.len() && c == ' ')
     };
-    text.char_indices()
-        .flat_map(|(at, c)| is_special(at, c).then_some('\\').into_iter().chain([c]))
-        .collect()
+    let mut escaped = String::new();
+    for (at, c) in text.char_indices() {
+        if is_special(at, c) {
+            escaped.push('\\');
+        }
+        escaped.push(c);
+    }
+    escaped
 }

@@ -82,19 +82,13 @@ impl Summary {
 }
 
 fn signature_algorithm(identifier: &AlgorithmIdentifierOwned) -> Fallible<String> {
-    Ok(
-        match identifier
-            .parameters
-            .as_ref()
-            .filter(|_| identifier.oid == oid::ID_RSASSA_PSS)
-        {
-            Some(parameters) => format!(
-                "{}-RSAPSS",
-                algorithm(parameters.decode_as::<RsaPssParams<'_>>()?.hash.oid)
-            ),
-            None => algorithm(identifier.oid),
-        },
-    )
+    match &identifier.parameters {
+        Some(parameters) if identifier.oid == oid::ID_RSASSA_PSS => {
+            let hash = parameters.decode_as::<RsaPssParams<'_>>()?.hash.oid;
+            Ok(format!("{}-RSAPSS", algorithm(hash)))
+        }
+        _ => Ok(algorithm(identifier.oid)),
+    }
 }
 
 fn algorithm(identifier: ObjectIdentifier) -> String {

@@ -122,9 +122,9 @@ pub fn of(id: &Id, recorded_uid: Option<&str>, losses: &mut Losses, api: &Api) {
         .copied()
         .filter(|entry| !cascade.takes(&entry.uid) && !is_routine(entry));
     losses.add_shared(shared.filter(|entry| entry.owners.iter().all(|owner| may_go(&owner.uid))));
-    inventories
-        .iter()
-        .for_each(|inventory| losses.add_gaps_once(inventory));
+    for inventory in &inventories {
+        losses.add_gaps_once(inventory);
+    }
 }
 
 /// Fails if another project has adopted a dependent since the plan.

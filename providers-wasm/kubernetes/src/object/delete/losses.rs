@@ -153,8 +153,9 @@ impl Losses {
             };
             self.items
                 .insert((!is_claim(&entry.id), format!("{}{note}", entry.id)));
-            self.foreign
-                .extend(is_foreign(entry, api).then(|| entry.id.to_string()));
+            if is_foreign(entry, api) {
+                self.foreign.insert(entry.id.to_string());
+            }
         });
         self.certain.add(entries, home(&self.id));
     }
@@ -190,7 +191,8 @@ impl Losses {
     /// tell which of them the project manages. It needs all of them or none.
     pub fn items(&self) -> impl Iterator<Item = Diagnostic> {
         let all_fit = self.own.len() + self.items.len() <= MAX_OWN;
-        let items = self.items.iter().filter(move |_| all_fit);
+        let count = if all_fit { self.items.len() } else { 0 };
+        let items = self.items.iter().take(count);
         items.map(|(_, id)| Diagnostic::warning(id.clone(), "").at(path_of(id)))
     }
 
@@ -236,12 +238,17 @@ impl Losses {
     /// Drops the losses of an object that turns out not to be deleted. The gaps apply to other
     /// objects too.
     pub fn retract(&mut self) {
-        (self.certain, self.items, self.shared, self.foreign) = Default::default();
+        self.certain = ByKind::default();
+        self.items.clear();
+        self.shared = ByKind::default();
+        self.foreign.clear();
     }
 
     /// `verb` starts the summaries, and `advice` says how to avoid the loss.
     pub fn warnings(&self, verb: &str, advice: &str) -> Vec<Diagnostic> {
-        let (id, mut warnings) = (&self.id, Vec::from_iter(self.volume.clone()));
+        let id = &self.id;
+        let mut warnings = Vec::new();
+        warnings.extend(self.volume.clone());
         if !self.certain.0.is_empty() {
             let refusal = (!self.foreign.is_empty()).then(|| {
                 format!(

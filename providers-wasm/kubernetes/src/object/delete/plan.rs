@@ -30,7 +30,8 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     let Some(id) = object.parsed_id() else {
         return Ok(());
     };
-    let (is_namespace, is_definition) = (contents::is_namespace(&id), contents::is_definition(&id));
+    let is_namespace = contents::is_namespace(&id);
+    let is_definition = contents::is_definition(&id);
     let mut losses = Losses::of(&id);
     if takes_dependents(&id, object) {
         if is_lost(&id, context) {
@@ -67,11 +68,12 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
         require_none(&losses.foreign, advice)
             .map_err(|error| object.failure("delete", &error, api))?;
     }
-    losses
-        .warnings("Deleting", advice)
-        .into_iter()
-        .chain(losses.items())
-        .for_each(|warning| context.warn(warning));
+    for warning in losses.warnings("Deleting", advice) {
+        context.warn(warning);
+    }
+    for item in losses.items() {
+        context.warn(item);
+    }
     Ok(())
 }
 
@@ -91,7 +93,8 @@ pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
         .iter_mut()
         .filter(|(plan, _)| plan.prior.is_none() && !is_kept(&plan.planned))
     {
-        let (new, claim) = (&plan.planned, Claim::load(context));
+        let new = &plan.planned;
+        let claim = Claim::load(context);
         let Some(id) = Id::parse(&claim.id) else {
             continue;
         };
@@ -100,10 +103,12 @@ pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
             new.field(&["kind"]) == id.kind && new.field(&["metadata", "name"]) == id.name;
         let takes_pods = dependents::is_workload(&id) && !orphans;
         let is_container = contents::is_namespace(&id) || contents::is_definition(&id);
+        if !is_namesake && !takes_pods && !is_container {
+            continue;
+        }
+
         // The plan for the deletion reports what cannot be checked.
-        let Some(Ok(Some(live))) =
-            (is_namesake || takes_pods || is_container).then(|| doomed(new, &id, context))
-        else {
+        let Ok(Some(live)) = doomed(new, &id, context) else {
             continue;
         };
         // A refusal during the apply would leave the project's own contents deleted.
@@ -112,9 +117,9 @@ pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
                 .push(new.failure("replace", &error, context.configuration));
         }
         let mut losses = Losses::of(&id);
-        if let Some(uid) = live["metadata"]["uid"]
-            .as_str()
-            .filter(|_| takes_pods && !jobs::has_finished(&live))
+        if let Some(uid) = live["metadata"]["uid"].as_str()
+            && takes_pods
+            && !jobs::has_finished(&live)
         {
             dependents::pods(&id, uid, &mut losses, context.configuration);
         }
@@ -126,16 +131,14 @@ pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
                 .0
                 .extend(lost_fields(&id, &live, new, &claim));
             let before = stored(live).unwrap_or_default();
-            plan.diagnostics.0.extend(
-                Scaling {
-                    id: &id,
-                    before: &before,
-                    after: &new.manifest,
-                    manifest: &new.manifest,
-                    orphans,
-                }
-                .check(),
-            );
+            let scaling = Scaling {
+                id: &id,
+                before: &before,
+                after: &new.manifest,
+                manifest: &new.manifest,
+                orphans,
+            };
+            plan.diagnostics.0.extend(scaling.check());
             let api = context.configuration;
             let smaller = volumes::smaller_claims(&id, &before, &new.manifest, orphans, api);
             plan.diagnostics.0.extend(smaller);
@@ -146,11 +149,9 @@ pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
 /// Warns about the fields that other people and programs have set, which the new object will not
 /// have.
 fn lost_fields(id: &Id, live: &Json, new: &Object, claim: &Claim) -> Option<Diagnostic> {
-    let (all, applied, body) = (
-        managers(live),
-        last_applied(live),
-        body(&new.manifest, &claim.mark).ok()?,
-    );
+    let all = managers(live);
+    let applied = last_applied(live);
+    let body = body(&new.manifest, &claim.mark).ok()?;
     let is_other = |manager: &&Manager| {
         !manager.is(claim.manager())
             && !claim.succeeds(manager, &all)
@@ -198,7 +199,8 @@ fn read(id: &Id, api_version: &str, api: &Api) -> Result<Option<Json>> {
     } else {
         api.search(Some(&id.group), &id.kind)
     };
-    found(kind)?.map_or(Ok(None), |kind| {
-        api.get(&api.target(kind, id.namespace.as_deref(), &id.name))
-    })
+    let Some(kind) = found(kind)? else {
+        return Ok(None);
+    };
+    api.get(&api.target(kind, id.namespace.as_deref(), &id.name))
 }

@@ -35,11 +35,11 @@ fn uid(namespace: &str, api: &Api) -> Result<Option<String>> {
 /// is left to the next refresh.
 pub fn note(live: &Json, context: &Context) {
     let api = context.configuration;
-    if let Some(name) = live["metadata"]["namespace"]
-        .as_str()
-        .filter(|_| time_to_live(live).is_some())
+    if let Some(name) = live["metadata"]["namespace"].as_str()
+        && time_to_live(live).is_some()
     {
-        let [namespace, cluster] = [name, SYSTEM].map(|name| uid(name, api).ok().flatten());
+        let namespace = uid(name, api).ok().flatten();
+        let cluster = uid(SYSTEM, api).ok().flatten();
         Claim::store_home(context, Home { namespace, cluster });
     }
 }
@@ -71,11 +71,9 @@ pub fn is_lost(job: &Object, context: &Context) -> Result<bool> {
         return Ok(then != now);
     }
     let cluster = uid(SYSTEM, api)?;
-    if home
-        .cluster
-        .as_ref()
-        .zip(cluster.as_ref())
-        .is_some_and(|(then, now)| then != now)
+    if let Some(then) = &home.cluster
+        && let Some(now) = &cluster
+        && then != now
     {
         return Ok(true);
     }
