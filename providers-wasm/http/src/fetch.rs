@@ -25,6 +25,7 @@ const BODY_HEADERS: [&str; 4] = [
     "content-location",
 ];
 
+/// Sends `request` to `url`, and repeats it after a failure for as long as `retry` allows.
 pub fn fetch(request: &Request, url: &Url, retry: &Retry) -> Result<Response> {
     let mut attempts = 0;
     loop {
@@ -40,6 +41,7 @@ pub fn fetch(request: &Request, url: &Url, retry: &Retry) -> Result<Response> {
     }
 }
 
+/// Sends a request, and follows its redirects. A status that may be retried is an error.
 fn follow(mut request: Request, mut url: Url) -> http::Result<Response> {
     for _ in 0..MAX_REDIRECTS {
         let response = send(addressed(request.clone(), &url))?;
@@ -52,12 +54,15 @@ fn follow(mut request: Request, mut url: Url) -> http::Result<Response> {
                 Ok(response)
             };
         };
+
         let next = url.join(location).map_err(|reason| {
             Error::new(
                 ErrorCode::Other,
                 format!("{url} redirects to an unusable location: {reason}"),
             )
         })?;
+
+        // Credentials must reach neither another host nor an unencrypted connection.
         let (scheme, host) = url.origin();
         let (next_scheme, next_host) = next.origin();
         if next_host != host || (next_scheme != scheme && scheme == "https") {
@@ -65,6 +70,8 @@ fn follow(mut request: Request, mut url: Url) -> http::Result<Response> {
                 .headers
                 .retain(|(name, _)| !ORIGIN_HEADERS.contains(&name.as_str()));
         }
+
+        // Only 307 and 308 repeat the request with its body.
         if response.status <= 303 {
             request.body = None;
             request
@@ -95,6 +102,8 @@ fn send(request: Request) -> http::Result<Response> {
     }
 }
 
+/// Points `request` at `url`. A login in the URL becomes the `Authorization` header, unless the
+/// request has one.
 fn addressed(mut request: Request, url: &Url) -> Request {
     request.url = url.target();
     let has_authorization = request
@@ -107,6 +116,7 @@ fn addressed(mut request: Request, url: &Url) -> Request {
     }
 }
 
+/// The diagnostic for a request that has failed for good with `error`.
 fn explain(request: &Request, attempts: u32, error: &Error) -> Diagnostic {
     let cause = match (error.code, request.timeout) {
         (ErrorCode::Denied, _) => {

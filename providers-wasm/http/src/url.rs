@@ -32,6 +32,7 @@ impl Url {
         Self(self.0.resolve_unchecked(&escaped(location)?)).checked()
     }
 
+    /// Returns the URL if it can be requested, and otherwise the reason why not.
     fn checked(self) -> Result<Self, String> {
         let (scheme, host) = self.origin();
         let port = host
@@ -102,6 +103,7 @@ impl Url {
     }
 }
 
+/// Percent-encodes stray and non-ASCII characters. Fails on control characters.
 fn escaped(text: &str) -> Result<String, String> {
     if text.contains(|c: char| c.is_ascii_control()) {
         return Err("invalid control character in URL".to_owned());

@@ -17,10 +17,12 @@ use crate::refusal::Status;
 
 const NO_ROUTE: &str = "404 page not found";
 
-/// A configured provider.
+/// A configured provider: a client for one API server, with the caches that its calls share.
 pub struct Api {
     pub server: String,
+    /// The namespace for manifests that name none.
     pub namespace: String,
+    /// The field manager for new objects.
     pub manager: String,
     /// The mark of new objects.
     pub owner: String,
@@ -55,6 +57,8 @@ impl Api {
         }
     }
 
+    /// Addresses an object of `kind`. If the kind is namespaced, `namespace` defaults to the
+    /// provider's; otherwise it is ignored.
     pub fn target(&self, kind: Kind, namespace: Option<&str>, name: &str) -> Target {
         let namespace = kind
             .namespaced
@@ -79,6 +83,7 @@ impl Api {
         }
     }
 
+    /// The URL that lists the objects of `kind`, in all namespaces if `namespace` is `None`.
     pub fn collection_url(&self, kind: &Kind, namespace: Option<&str>) -> String {
         let namespace = match namespace {
             Some(name) if kind.namespaced => format!("/namespaces/{}", escape(name)),
@@ -99,6 +104,7 @@ impl Api {
         )
     }
 
+    /// Reads an object. Returns `None` if it does not exist.
     pub fn get(&self, target: &Target) -> Result<Option<Json>> {
         self.unless_gone(target, object(Request::get(self.url(target)).send()))
     }
@@ -109,8 +115,9 @@ impl Api {
         object(Request::get(url).send())
     }
 
-    /// Returns `None` if the object does not exist. The API server lacks a route only if the kind's
-    /// definition is gone, but a misconfigured router in front of it returns the same 404 for
+    /// Turns the `outcome` of a request for `target` into `None` if the object does not exist. A
+    /// 404 for a missing route only counts if the kind is custom and the API server answers
+    /// otherwise, because a misconfigured router in front of the server returns the same 404 for
     /// everything.
     pub fn unless_gone(&self, target: &Target, outcome: Result<Json>) -> Result<Option<Json>> {
         let is_reachable =
@@ -142,7 +149,7 @@ impl Api {
         object(request.send())
     }
 
-    /// A server-side apply.
+    /// Builds a server-side apply of `body`. With `force`, it takes over conflicting fields.
     pub fn patch(&self, target: &Target, body: &Json, manager: &str, force: bool) -> Request {
         let request = Request::patch(self.url(target))
             .query("fieldManager", manager)
@@ -183,6 +190,7 @@ pub fn send_all(requests: Vec<Request>) -> impl Iterator<Item = http::Result<Res
         })
 }
 
+/// Decodes a successful response as JSON, or returns the server's error.
 pub fn answer<T: DeserializeOwned>(outcome: http::Result<Response>) -> Result<T> {
     let response = outcome?;
     if let Some(status) = refusal(&response) {
@@ -215,6 +223,7 @@ pub fn refusal(response: &Response) -> Option<Status> {
     }
 }
 
+/// Decodes a response that must be a Kubernetes object.
 pub fn object(outcome: http::Result<Response>) -> Result<Json> {
     let object = answer::<Json>(outcome)?;
     if !object["metadata"].is_object() {
@@ -223,6 +232,7 @@ pub fn object(outcome: http::Result<Response>) -> Result<Json> {
     Ok(object)
 }
 
+/// The error for a response that did not come from the API server. `what` describes the response.
 pub fn unexpected(what: &str) -> Error {
     Error::Other(format!(
         "The server answered with {what} that did not come from the Kubernetes API. Is a proxy or \

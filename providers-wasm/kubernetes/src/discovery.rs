@@ -49,6 +49,8 @@ pub struct Deletable {
     pub failures: Vec<(String, Error)>,
 }
 
+/// Parses the discovery response for one API version. A 404 means that the version has no kinds.
+/// Subresources, whose names contain a slash, are not kinds.
 fn served(api_version: &str, outcome: http::Result<Response>) -> Result<Served> {
     let resources = found(answer::<ResourceList>(outcome))?
         .and_then(|list| list.resources)
@@ -57,6 +59,7 @@ fn served(api_version: &str, outcome: http::Result<Response>) -> Result<Served> 
         .iter()
         .filter_map(|resource| resource.kind.plural.strip_suffix("/status"))
         .collect();
+
     let mut served = Served::default();
     for Resource { kind, verbs } in resources
         .iter()
@@ -79,6 +82,7 @@ fn served(api_version: &str, outcome: http::Result<Response>) -> Result<Served> 
 }
 
 impl Api {
+    /// Looks up a kind in one API version, ignoring case.
     pub fn kind(&self, api_version: &str, kind: &str) -> Result<Kind> {
         let find = |served: &Served| {
             served
@@ -91,6 +95,7 @@ impl Api {
         find(&served).ok_or_else(|| Error::NoKind(format!("{kind} in {api_version}")))
     }
 
+    /// The kinds of an API version. An outdated cache entry is used only if `suffices` accepts it.
     fn served(
         &self,
         api_version: &str,
@@ -116,6 +121,7 @@ impl Api {
         );
     }
 
+    /// Queries the API versions concurrently, and caches each result or failure.
     fn query_all(&self, api_versions: BTreeSet<&str>, timeout: Option<Duration>) {
         let request = |version: &&str| {
             let request = Request::get(self.version_url(version));
@@ -131,10 +137,13 @@ impl Api {
         }
     }
 
-    /// Queries all API versions, including those that are cached, and allows each this much time.
+    /// Finds the kinds that can be listed and deleted. Queries every API version, even a cached
+    /// one, and allows `timeout` for each request.
     pub fn deletable_kinds(&self, timeout: Duration) -> Result<Deletable> {
         let versions = self.versions()?;
         self.query_all(versions.iter().map(String::as_str).collect(), Some(timeout));
+
+        // A kind may be served in several versions, of which the preferred one comes first.
         let mut kinds = Vec::new();
         let mut failures = Vec::new();
         let mut seen = BTreeSet::new();

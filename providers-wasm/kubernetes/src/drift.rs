@@ -44,11 +44,12 @@ impl<'a> Fields<'a> {
         Some(key.keys().cloned().collect())
     }
 
+    /// Whether this is a list that is merged by value.
     fn is_set(&self) -> bool {
         self.entries().any(|(key, _)| key.starts_with("v:"))
     }
 
-    /// Whether it is owned as a whole.
+    /// Whether the field is owned as a whole.
     fn is_atomic(&self) -> bool {
         !self.0.is_empty() && self.entries().next().is_none()
     }
@@ -65,6 +66,7 @@ pub fn observe(
     let filled = body(manifest, "")
         .map(|body| placeholders::filled(&body, &live))
         .unwrap_or_default();
+
     let managers = live
         .pointer_mut("/metadata/managedFields")
         .map(Json::take)
@@ -77,9 +79,12 @@ pub fn observe(
             .map(|entry| &entry["fieldsV1"])
             .collect(),
     );
+
+    // A placeholder that somebody else has filled in is not drift, so both sides omit it.
     let stored = stored(live)?;
     let old = &*without(old, &filled)?;
     let new = without(&stored, &filled)?;
+
     let manifest = rewrite(manifest, |name, own| match name {
         "apiVersion" => own.clone(),
         "status" if kind.has_status => own.clone(),
@@ -100,6 +105,7 @@ pub fn observe(
     Ok((manifest, stored))
 }
 
+/// A copy of `object` without `fields`, or `object` itself if there are none.
 fn without<'v>(object: &'v Value, fields: &FieldSet) -> Result<Cow<'v, Value>> {
     if fields.is_empty() {
         return Ok(Cow::Borrowed(object));
@@ -109,6 +115,7 @@ fn without<'v>(object: &'v Value, fields: &FieldSet) -> Result<Cow<'v, Value>> {
     Ok(Cow::Owned(Value::from_json(&json)?))
 }
 
+/// Like [`part`], for `metadata`. Ignores the fields and annotations that the server maintains.
 fn metadata(own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
     rewrite(own, |name, own| match name {
         _ if own.is_null() || SERVER_METADATA.contains(&name) => own.clone(),
@@ -129,6 +136,7 @@ fn metadata(own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
     })
 }
 
+/// Applies [`part`] to the field `name` of `old` and `new`. `own` is already that field's value.
 fn field(name: &str, own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
     part(
         own,
@@ -152,6 +160,8 @@ fn rewrite(own: &Value, change: impl Fn(&str, &Value) -> Value) -> Value {
     )
 }
 
+/// Returns `own`, a part of the manifest, with the drift written into it. `old` and `new` are the
+/// same part of the recorded and the live object. Fields that `own` does not set are ignored.
 fn part(own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
     match (own, new) {
         _ if old == new || own.is_null() => own.clone(),
@@ -168,8 +178,8 @@ fn part(own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
     }
 }
 
-/// Elements that others add to a merged list are not drift. An atomic list is compared as a single
-/// value.
+/// Like [`part`], for the elements of a list. Elements that others add to a merged list are not
+/// drift. An atomic list is compared as a single value.
 fn list(own: &[Value], old: &[Value], new: &[Value], fields: &Fields) -> Vec<Value> {
     let Some(keys) = fields.keys() else {
         return if fields.is_set() {
@@ -181,6 +191,7 @@ fn list(own: &[Value], old: &[Value], new: &[Value], fields: &Fields) -> Vec<Val
             new.to_vec()
         };
     };
+
     // A key that the manifest leaves out has a default, such as the protocol of a port. The server
     // keeps the manifest's order.
     let fits = |own: &Value, other: &Value| {
@@ -228,6 +239,7 @@ struct ElementPosition {
     new_index: usize,
 }
 
+/// The `data` of a Secret, decoded as it would be written in `stringData`.
 fn string_data(secret: &Value) -> Value {
     let decode = |encoded: &Value| BASE64_STANDARD.decode(encoded.as_str()?).ok();
     rewrite(secret.attribute("data"), |_, encoded| {

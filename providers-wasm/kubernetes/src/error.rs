@@ -35,6 +35,7 @@ impl Error {
         }
     }
 
+    /// The HTTP status, if the error came from the API server.
     pub fn code(&self) -> Option<u16> {
         self.status().map(|status| status.code)
     }
@@ -65,6 +66,7 @@ impl Error {
         }
     }
 
+    /// The diagnostic "Cannot `verb` `object` on `server`", with advice if there is any.
     pub fn describe(&self, verb: &str, object: &str, server: &str) -> Diagnostic {
         let advice = self.status().map(Status::advice).unwrap_or_default();
         // The host shows one of the errors that start with this line.

@@ -6,12 +6,12 @@
 
 use pravo_sdk::{Path, PathStep, Value};
 
-/// The steps of a path, as far as the manifest has them.
+/// Parses a `path` in the server's notation, as far as the manifest has its fields.
 pub fn resolve(manifest: &Value, path: &str) -> Path {
     split(manifest, path).0
 }
 
-/// Those steps, and the rest of the path.
+/// Like [`resolve`], but also returns the rest of the path, which the manifest lacks.
 pub fn split<'p>(manifest: &Value, mut rest: &'p str) -> (Path, &'p str) {
     let mut value = manifest;
     let mut steps = Vec::new();
@@ -28,6 +28,8 @@ pub fn below(attribute: &str, rest: Path) -> Path {
     Path([Path::attribute(attribute).0, rest.0].concat())
 }
 
+/// Follows the first step of `path` from `parent`. Returns the step, the child that it selects, and
+/// the rest of the path.
 fn first_step<'v, 'p>(parent: &'v Value, path: &'p str) -> Option<(PathStep, &'v Value, &'p str)> {
     let bracketed = path.strip_prefix('[').and_then(|path| path.split_once(']'));
     match (parent, bracketed) {
@@ -55,6 +57,7 @@ fn first_step<'v, 'p>(parent: &'v Value, path: &'p str) -> Option<(PathStep, &'v
             let matches = fields.iter().filter_map(|(name, value)| {
                 Some((PathStep::Key(name.clone()), value, after(name)?))
             });
+            // A key may contain dots, so the longest key that matches wins.
             matches.min_by_key(|(_, _, rest)| rest.len())
         }
         _ => None,

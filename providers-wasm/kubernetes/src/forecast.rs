@@ -47,6 +47,7 @@ pub fn forget(value: &mut Value, fields: &[&str]) {
     }
 }
 
+/// Marks as unknown every field, at any depth, whose name and value `is_open` accepts.
 fn forget_where(value: &mut Value, is_open: &impl Fn(&str, &Value) -> bool) {
     match value {
         Value::Map(entries) => {

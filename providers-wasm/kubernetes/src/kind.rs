@@ -55,7 +55,7 @@ pub fn is_built_in_group(group: &str) -> bool {
 }
 
 impl Kind {
-    /// The id of its CustomResourceDefinition.
+    /// The ID of the kind's CustomResourceDefinition, or `None` for a built-in kind.
     pub fn definition(&self) -> Option<String> {
         if is_built_in(&self.api_version) {
             return None;
@@ -113,7 +113,8 @@ impl Discovered {
         served
     }
 
-    /// New kinds can appear while pravo runs, so every call and every poll starts with this.
+    /// Marks the cache as outdated, so that a failure or a missing kind is queried again. New kinds
+    /// can appear while pravo runs, so every call and every poll starts with this.
     pub fn forget_failures(&self) {
         self.0
             .borrow_mut()

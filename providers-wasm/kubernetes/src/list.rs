@@ -36,6 +36,7 @@ struct Continuation {
     token: String,
 }
 
+/// An item of a list, of which only the name is parsed.
 #[derive(Deserialize)]
 struct Item {
     metadata: Name,
@@ -72,6 +73,7 @@ impl Detail {
         self.ask(url, "PartialObjectMetadataList")
     }
 
+    /// A GET request for `url`. `partial` is the kind to ask for if only metadata is wanted.
     fn ask(self, url: String, partial: &str) -> Request {
         match self {
             Self::Whole => Request::get(url),
@@ -124,6 +126,7 @@ impl Listing {
         let mut token = String::new();
         let mut limit = PAGE;
         let mut restarts = 0;
+
         loop {
             let outcome = match self.first_page.take() {
                 Some(outcome) => outcome,
@@ -157,6 +160,7 @@ impl Listing {
     }
 }
 
+/// The request for up to `limit` items, starting at the continuation `token`.
 fn page(request: &Request, limit: usize, token: &str) -> Request {
     request
         .clone()
@@ -169,8 +173,8 @@ fn parse<'a, T: Deserialize<'a>>(item: &'a RawValue) -> Result<T> {
         .map_err(|_| Error::Other("The server listed something that is not an object.".to_owned()))
 }
 
-/// Items of built-in kinds lack `apiVersion` and `kind`, and metadata on its own has those of
-/// `PartialObjectMetadata`.
+/// Sets the `apiVersion` and `kind` of `object`. List items of built-in kinds lack them, and
+/// metadata on its own has those of `PartialObjectMetadata`.
 fn of_kind(mut object: Json, kind: &Kind) -> Json {
     object["apiVersion"] = kind.api_version.as_str().into();
     object["kind"] = kind.kind.as_str().into();
@@ -181,7 +185,8 @@ fn whole(item: &RawValue, kind: &Kind) -> Result<Json> {
     Ok(of_kind(Json::Object(parse(item)?), kind))
 }
 
-/// A pending deletion counts as a change, because the reason for it is outside the metadata.
+/// Whether the metadata in `live` shows that the object is still as `recorded`. A pending deletion
+/// counts as a change, because the reason for it is outside the metadata.
 fn is_unchanged(live: &Json, recorded: &Value) -> bool {
     let is_same = |field| {
         text(recorded, &["metadata", field])
@@ -213,6 +218,7 @@ impl Api {
     /// Like [`Api::get_all`], but returns only the metadata of each object that has not changed
     /// since its recorded state, if there is one.
     pub fn get_changed(&self, recorded: &[(&Target, Option<&Value>)]) -> Vec<Result<Option<Json>>> {
+        // The metadata settles the objects that are unchanged, gone or unreadable.
         let known: Vec<_> = recorded
             .iter()
             .filter_map(|(target, state)| state.map(|_| *target))
@@ -227,6 +233,8 @@ impl Api {
             .iter()
             .map(|(_, state)| state.and_then(&mut conclude))
             .collect();
+
+        // All others are read in full.
         let open: Vec<_> = recorded
             .iter()
             .zip(&concluded)
@@ -245,10 +253,12 @@ impl Api {
         self.read_all(targets, Detail::Whole)
     }
 
-    /// Any object that a list does not return is read individually, so only a 404 means that it is
-    /// gone.
+    /// Reads `targets`, and returns a result for each in the same order. Uses list requests where
+    /// enough targets share a kind. Any object that a list does not return is read individually, so
+    /// only a 404 means that it is gone.
     fn read_all(&self, targets: &[&Target], detail: Detail) -> Vec<Result<Option<Json>>> {
         let mut results = BTreeMap::new();
+
         // List per namespace first, then across namespaces for objects that are spread thinly.
         for by_namespace in [true, false] {
             let mut groups: BTreeMap<_, BTreeMap<Name, usize>> = BTreeMap::new();
@@ -267,6 +277,7 @@ impl Api {
                     .insert(Name::of(target), at);
             }
             groups.retain(|_, wanted| wanted.len() >= WORTH_A_LIST);
+
             let listings = Listing::start_all(
                 groups
                     .keys()
@@ -282,6 +293,7 @@ impl Api {
                 };
                 match listing.collect(PAGE.max(wanted.len() * ITEMS_PER_REQUEST), pick) {
                     Ok(listed) => results.extend(listed.items),
+                    // If the list is refused or too large, the objects are read individually.
                     Err(error)
                         if error.is_too_large() || matches!(error.code(), Some(403..=410)) => {}
                     Err(error) => {
@@ -290,6 +302,7 @@ impl Api {
                 }
             }
         }
+
         let left = targets
             .iter()
             .enumerate()

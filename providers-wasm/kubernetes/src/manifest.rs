@@ -51,10 +51,12 @@ pub fn part<'v>(value: &'v Value, fields: &[&str]) -> &'v Value {
     })
 }
 
+/// The string at a path of fields, unless it is empty or not a known string.
 pub fn text<'v>(value: &'v Value, fields: &[&str]) -> Option<&'v str> {
     part(value, fields).as_str().filter(|text| !text.is_empty())
 }
 
+/// The path of a field below the attribute `manifest`.
 pub fn path(fields: &[&str]) -> Path {
     fields
         .iter()
@@ -63,6 +65,7 @@ pub fn path(fields: &[&str]) -> Path {
         })
 }
 
+/// Whether the manifest has this `kind` of the core API group.
 pub fn is_core(manifest: &Value, kind: &str) -> bool {
     text(manifest, &["apiVersion"]) == Some("v1") && text(manifest, &["kind"]) == Some(kind)
 }
@@ -87,6 +90,7 @@ pub fn all_of_kind(kind: &str, group: &str) -> String {
     format!("{kind}.{group}/*")
 }
 
+/// The [mark](crate::mark) of a live object, which names the project that owns it.
 pub fn mark(live: &Json) -> Option<&str> {
     live["metadata"]["annotations"][OWNER].as_str()
 }

@@ -25,11 +25,12 @@ pub fn for_project(project: Option<&str>, field_manager: Option<String>) -> (Str
     (manager, mark)
 }
 
-/// The mark as the project first wrote it.
+/// The mark without its `adopted at` part.
 pub fn owner_of(mark: &str) -> &str {
     mark.split_once(ADOPTED).map_or(mark, |(owner, _)| owner)
 }
 
+/// The field manager that a mark names.
 pub fn manager_of(mark: &str) -> &str {
     let owner = owner_of(mark);
     owner
@@ -37,7 +38,8 @@ pub fn manager_of(mark: &str) -> &str {
         .map_or(owner, |(manager, _)| manager)
 }
 
-/// Whether the marks name different projects. One that an earlier release wrote may name none.
+/// Whether `mark` names a project other than the one in the mark `own`. A mark that an earlier
+/// release wrote may name no project.
 pub fn is_other_project(mark: &str, own: &str) -> bool {
     project_of(mark).is_some_and(|project| Some(project) != project_of(own))
 }
@@ -50,10 +52,12 @@ pub fn project_of(mark: &str) -> Option<&str> {
         .or_else(|| owner.strip_prefix("pravo-"))
 }
 
+/// Whether `live` has the mark `owner`, ignoring any `adopted at` part.
 pub fn is_made_by(live: &Json, owner: &str) -> bool {
     mark(live).map(owner_of) == Some(owner)
 }
 
+/// The mark with which `owner` adopts `live` at its current resource version.
 pub fn adoption_mark(live: &Json, owner: &str) -> String {
     format!(
         "{owner}{ADOPTED}{}",

@@ -33,6 +33,7 @@ pub enum NotReady {
 
 type Readiness = Result<(), NotReady>;
 
+/// Succeeds if `holds`, and otherwise is pending with the description from `state`.
 fn require(holds: bool, state: impl FnOnce() -> String) -> Readiness {
     if holds {
         Ok(())
@@ -42,6 +43,7 @@ fn require(holds: bool, state: impl FnOnce() -> String) -> Readiness {
 }
 
 impl Awaited {
+    /// Checks whether `object` satisfies all conditions, and says why if it does not.
     pub fn check(&self, object: &Json) -> Readiness {
         let readiness = self.compare(object);
         if readiness.is_err() && object["apiVersion"] == "batch/v1" && object["kind"] == "Job" {
@@ -93,6 +95,7 @@ fn plain(value: &Json) -> String {
         .map_or_else(|| value.to_string(), str::to_owned)
 }
 
+/// The status condition of type `name`, ignoring case, or null.
 pub fn condition<'o>(object: &'o Json, name: &str) -> &'o Json {
     let mut conditions = object["status"]["conditions"]
         .as_array()
@@ -103,6 +106,7 @@ pub fn condition<'o>(object: &'o Json, name: &str) -> &'o Json {
         .unwrap_or(&Json::Null)
 }
 
+/// Whether the status condition `name` is `True`.
 pub fn is_true(object: &Json, name: &str) -> bool {
     condition(object, name)["status"] == "True"
 }
@@ -120,6 +124,7 @@ fn describe(condition: &Json) -> String {
     )
 }
 
+/// Fails for good if `field` of the status condition `name` has this `value`.
 fn fail_on(object: &Json, name: &str, field: &str, value: &str) -> Readiness {
     let found = condition(object, name);
     if found[field] == value {
@@ -129,7 +134,8 @@ fn fail_on(object: &Json, name: &str, field: &str, value: &str) -> Readiness {
     }
 }
 
-/// A status for an earlier generation says nothing about this change.
+/// Requires that the `observed` generation, if any, is the object's. A status for an earlier
+/// generation says nothing about this change.
 fn is_current(object: &Json, observed: Option<i64>) -> Readiness {
     require(
         observed.is_none() || observed >= object["metadata"]["generation"].as_i64(),
@@ -137,6 +143,7 @@ fn is_current(object: &Json, observed: Option<i64>) -> Readiness {
     )
 }
 
+/// Requires the status condition `wanted`, which is `NAME` or `NAME=STATUS`.
 fn has_condition(object: &Json, wanted: &str) -> Readiness {
     let (name, status) = wanted.split_once('=').unwrap_or((wanted, "True"));
     let found = condition(object, name);
@@ -152,6 +159,7 @@ fn has_condition(object: &Json, wanted: &str) -> Readiness {
     })
 }
 
+/// Requires that some value at `path` is `wanted`. `*` matches any value that is set.
 fn has_field(object: &Json, path: &str, wanted: &str) -> Readiness {
     let steps = pattern_steps(path).unwrap_or_default();
     let found = steps.iter().fold(vec![object], |values, step| {
@@ -173,6 +181,7 @@ fn has_field(object: &Json, path: &str, wanted: &str) -> Readiness {
     )
 }
 
+/// The children of `value` that a path step selects. `*` selects all elements of a list.
 fn below<'o>(value: &'o Json, step: &str) -> Vec<&'o Json> {
     match (value, step) {
         (Json::Array(elements), "*") => elements.iter().collect(),
@@ -186,7 +195,7 @@ fn below<'o>(value: &'o Json, step: &str) -> Vec<&'o Json> {
     }
 }
 
-/// Uses the same criteria as `kubectl rollout status`.
+/// Checks whether a workload's rollout has finished, like `kubectl rollout status`.
 fn rollout(object: &Json) -> Readiness {
     let spec = &object["spec"];
     let status = &object["status"];
@@ -197,12 +206,14 @@ fn rollout(object: &Json) -> Readiness {
         })
     };
     let replicas = spec["replicas"].as_i64().unwrap_or(1);
+
     if spec["updateStrategy"]["type"] == "OnDelete" {
         return Err(NotReady::Failed(
             "the update strategy OnDelete has no rollout".to_owned(),
         ));
     }
     is_current(object, Some(count("observedGeneration")))?;
+
     match object["kind"].as_str() {
         Some("DaemonSet") => {
             reaches(

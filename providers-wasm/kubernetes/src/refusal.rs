@@ -86,7 +86,7 @@ const MALFORMED: [&str; 6] = [
 const CAUSES_SHOWN: usize = 10;
 
 impl Cause {
-    /// Whether no other field can have caused it.
+    /// Whether the field's own value is wrong, whatever the other fields are.
     pub fn is_self_contained(&self) -> bool {
         matches!(
             &*self.reason,
@@ -95,6 +95,7 @@ impl Cause {
             || MALFORMED.iter().any(|words| self.message.contains(words))
     }
 
+    /// Whether the cause says that its field cannot be changed.
     pub fn is_immutable(&self) -> bool {
         // Values may contain any phrase. They are quoted before the explanation, or in a diff on
         // the following lines.
@@ -141,6 +142,7 @@ fn quoted(text: &str) -> Option<(String, &str)> {
 }
 
 impl Status {
+    /// Whether this is a validation error, and `wanted` accepts all of its causes.
     fn has_only(&self, wanted: impl Fn(&Cause) -> bool) -> bool {
         self.code == 422
             && !self.details.causes.is_empty()
@@ -280,7 +282,8 @@ impl Status {
         self.is_misshapen() || self.has_only(|cause| !cause.reason.is_empty())
     }
 
-    /// An unknown field or a wrong type. The server reports these as its own fault.
+    /// Whether the manifest has an unknown field or a wrong type. The server reports those with
+    /// status 500.
     pub fn is_misshapen(&self) -> bool {
         self.code == 500
             && [

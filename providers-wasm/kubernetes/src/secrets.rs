@@ -17,7 +17,7 @@ const OF_A_SECRET: [&str; 6] = [
     r#"metadata.annotations."openshift.io/token-secret.value""#,
 ];
 
-/// The rules for the attributes that hold manifests or objects.
+/// The rules that mark the secrets in `attributes`, which hold manifests or objects.
 pub fn rules(attributes: &[&str]) -> Vec<SensitiveRule> {
     let both = |within: &&str| {
         let rule = SensitiveRule {
@@ -106,6 +106,8 @@ pub fn redact(message: &str, resource: &Value) -> String {
         .iter()
         .filter_map(|path| resource.get(path))
         .collect();
+
+    // Collect every spelling in which the server may quote a secret.
     let mut secrets = Vec::new();
     while let Some(value) = open.pop() {
         match value {
@@ -134,9 +136,11 @@ pub fn redact(message: &str, resource: &Value) -> String {
             _ => {}
         }
     }
+
     // Very short secrets are only redacted in quotes, because they would match inside ordinary
     // words.
     secrets.retain(|secret| secret.len() > 2);
+    // Longer secrets go first, because they may contain shorter ones.
     secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
     secrets
         .iter()

@@ -8,8 +8,8 @@ use pravo_sdk::{Path, PathStep, Value};
 use crate::field_path;
 use crate::refusal::Status;
 
-/// Invented values are numbers of four digits from here on. As text, those are also valid as base64,
-/// as quantities, as labels and as most names.
+/// Invented values are numbers of four digits from here on. As text, those are also valid as
+/// base64, as quantities, as labels and as most names.
 const FIRST_NUMBER: i64 = 7001;
 const NUMBERS: usize = 2000;
 
@@ -29,7 +29,9 @@ pub struct StandIns {
 }
 
 impl StandIns {
-    /// `current` has the recorded manifest and the recorded object, or nulls.
+    /// Fills in the unknown values of `manifest`. A value comes from the first of `current` that
+    /// has one, and is invented otherwise. `current` has the recorded manifest and object, or
+    /// nulls.
     pub fn new(manifest: &Value, current: [&Value; 2]) -> Self {
         let mut stand_ins = Self::default();
         stand_ins.manifest = stand_ins.fill(manifest, current, Path::root());
@@ -40,6 +42,7 @@ impl StandIns {
         self.all.is_empty()
     }
 
+    /// Returns `value`, which is at `path`, with stand-ins for its unknown parts, and records them.
     fn fill(&mut self, value: &Value, current: [&Value; 2], path: Path) -> Value {
         match value {
             Value::Unknown => {
@@ -67,8 +70,8 @@ impl StandIns {
         }
     }
 
-    /// Gives stand-ins the types that the server asks for. Where that does not help, the field or the
-    /// list around it is left out. Returns whether anything has changed.
+    /// Gives stand-ins the types that the server asks for. Where that does not help, the field or
+    /// the list around it is left out. Returns whether anything has changed.
     pub fn correct(&mut self, refusal: &Status) -> bool {
         let mut changes = Vec::new();
         for misfit in refusal.misfits().filter(|misfit| !misfit.is_undeclared()) {
@@ -87,6 +90,7 @@ impl StandIns {
             };
             changes.push((path, value, number));
         }
+
         let mut has_changed = false;
         for (path, value, number) in changes {
             if let Some(old) = at(&mut self.manifest, &path).filter(|old| **old != value) {
@@ -124,8 +128,9 @@ fn names(path: &Path) -> Vec<&str> {
     names.collect()
 }
 
-/// The element of a current list that one of the new `elements` succeeds: the one with its name, or
-/// else the one at its position, if that has not just moved.
+/// The element of the list `current` that corresponds to `elements[index]`, or null. Elements are
+/// matched by name. An unnamed element is matched by position, unless the old element there has
+/// only moved.
 fn counterpart<'v>(current: &'v Value, elements: &[Value], index: usize) -> &'v Value {
     let current = current.as_list().unwrap_or_default();
     let is_named = |one: &Value, name: &str| one.attribute("name").as_str() == Some(name);

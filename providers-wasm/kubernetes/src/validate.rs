@@ -50,6 +50,7 @@ fn is_one_object(manifest: &Value) -> Checked {
     refuse(&[], "The manifest is not one object", advice)
 }
 
+/// Requires a valid value in one of the fields that identify the object.
 fn has_name(manifest: &Value, fields: &[&str]) -> Checked {
     let name = fields.join(".");
     match (name.as_str(), part(manifest, fields)) {
@@ -80,6 +81,7 @@ fn has_name(manifest: &Value, fields: &[&str]) -> Checked {
     }
 }
 
+/// Requires that the field is absent, unknown or a struct of strings.
 fn has_strings(manifest: &Value, fields: &[&str]) -> Checked {
     match part(manifest, fields) {
         Value::Null | Value::Unknown => Ok(()),
@@ -101,8 +103,8 @@ fn has_strings(manifest: &Value, fields: &[&str]) -> Checked {
     }
 }
 
-/// The server would quote a value of the wrong type, and a plan without a dry run would show a
-/// misspelled field.
+/// Requires that a Secret has only its known fields, and strings as values. The server would quote
+/// a value of the wrong type, and a plan without a dry run would show a misspelled field.
 fn is_secret(manifest: &Value) -> Checked {
     match manifest
         .as_map()

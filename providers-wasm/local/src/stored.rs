@@ -15,7 +15,7 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
     GeneralPurposeConfig::new().with_decode_allow_trailing_bits(true),
 );
 
-/// The contents that the arguments specify.
+/// The contents from the first argument that is set. `source` is the path of a file to read.
 pub fn contents(
     sensitive: &Attr<String>,
     base64: &Attr<String>,
@@ -67,6 +67,7 @@ pub fn write(
         );
         Diagnostics::from(Diagnostic::error("Create local file error", detail))
     };
+
     let directory = parent(path);
     if files::stat(&directory, true).is_err() {
         files::create_directory(&directory, bits(directory_permission), true).map_err(
@@ -78,6 +79,7 @@ pub fn write(
             },
         )?;
     }
+
     let written = if path.ends_with('/') || path == "." {
         Err(Error {
             code: ErrorCode::IsADirectory,

@@ -66,6 +66,8 @@ impl Seeded {
         if bound.is_power_of_two() {
             return draw() & (bound - 1);
         }
+
+        // Reject the draws above the last whole multiple of `bound`, which would bias the result.
         let all = 1u64 << bits;
         let largest = all - 1 - all % bound;
         loop {

@@ -79,6 +79,7 @@ impl Rules {
             (DIGITS, &self.numeric, &self.min_numeric),
             (special, &self.special, &self.min_special),
         ];
+
         let mut text: Vec<char> = Vec::new();
         for (place, (set, _, least)) in sets.into_iter().enumerate() {
             // Minimums are keyed by the characters, so special characters that equal another set
@@ -93,6 +94,7 @@ impl Rules {
             }
             self.draw(&mut text, &characters, least)?;
         }
+
         let union: Vec<char> = sets
             .into_iter()
             .filter(|(_, enabled, _)| enabled.known() == Some(&true))
@@ -108,10 +110,12 @@ impl Rules {
             ));
         }
         self.draw(&mut text, &union, rest)?;
+
         entropy::shuffle(&mut text)?;
         Ok(text.into_iter().collect())
     }
 
+    /// Appends `count` random picks from `characters` to `text`. A negative count appends nothing.
     fn draw(&self, text: &mut Vec<char>, characters: &[char], count: i64) -> Result<()> {
         let count = usize::try_from(count).unwrap_or_default();
         text.try_reserve(count).map_err(|_| {

@@ -74,7 +74,7 @@ fn no_uuid(id: &str) -> Diagnostics {
     Diagnostic::error("Import Random UUID Error", detail).into()
 }
 
-/// 8-4-4-4-12 digits.
+/// Writes a UUID as groups of 8, 4, 4, 4 and 12 hexadecimal digits.
 fn format(bytes: [u8; 16]) -> String {
     let mut text = hexadecimal(&bytes);
     for place in [20, 16, 12, 8] {

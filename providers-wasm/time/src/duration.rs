@@ -25,6 +25,7 @@ pub fn parse(text: &str) -> Option<i64> {
     }
 }
 
+/// The nanoseconds in one term of a duration, such as `1.5` with the unit `h`.
 fn term(number: &str, unit: &str) -> Option<i128> {
     let unit = match unit {
         "ns" => 1,

@@ -24,6 +24,7 @@ pub struct Static {
 }
 
 impl Static {
+    /// Fills in the computed attributes from `rfc3339`, which defaults to the current time.
     fn compute(&mut self) -> Result<()> {
         self.moment = Timestamp::settle(&mut self.rfc3339, Timestamp::now())?.into();
         self.id = self.rfc3339.clone();

@@ -46,7 +46,7 @@ pub struct Offset {
 }
 
 impl Offset {
-    /// In the order in which they are added, which matters at the end of a month.
+    /// The offsets in the order in which they are added, which matters at the end of a month.
     fn offsets(&self) -> [(&Attr<i64>, Unit); 6] {
         [
             (&self.offset_days, Unit::Days),
@@ -58,6 +58,7 @@ impl Offset {
         ]
     }
 
+    /// Fills in the computed attributes by adding the offsets to the base, which defaults to now.
     fn compute(&mut self) -> Result<()> {
         let base = Timestamp::settle(&mut self.base_rfc3339, Timestamp::now())?;
         let time = self

@@ -47,7 +47,7 @@ pub struct Rotating {
 }
 
 impl Rotating {
-    /// In the order of their precedence.
+    /// The rotation periods, in the order of their precedence.
     fn periods(&self) -> [(&Attr<i64>, Unit); 5] {
         [
             (&self.rotation_years, Unit::Years),
@@ -58,6 +58,8 @@ impl Rotating {
         ]
     }
 
+    /// Fills in the computed attributes. The base defaults to now, and the rotation time to the
+    /// base plus the first period that is set.
     fn compute(&mut self) -> Result<()> {
         let base = Timestamp::settle(&mut self.rfc3339, Timestamp::now())?;
         let period = self
@@ -131,6 +133,8 @@ impl Resource for Rotating {
             triggers: IMPORTED_TRIGGERS,
             ..Self::default()
         };
+
+        // The ID has a base time, followed by either the rotation time or the five periods.
         let imported = match id.split_once(',') {
             Some((base, rotation))
                 if !base.is_empty() && !rotation.is_empty() && !rotation.contains(',') =>

@@ -65,7 +65,7 @@ impl Timestamp {
         is_digits(fraction).then_some(Self { local, offset })
     }
 
-    /// As [`Timestamp::parse`], with an error of this summary.
+    /// Like [`Timestamp::parse`], but fails with a diagnostic that has this `summary`.
     pub fn read(text: &str, summary: &str) -> Result<Self> {
         Ok(Self::parse(text).ok_or_else(|| Diagnostic::error(summary, malformed(text)))?)
     }
@@ -83,7 +83,7 @@ impl Timestamp {
         self.local.and_utc().timestamp() - self.offset * 60
     }
 
-    /// A day past the end of the month overflows into the next month.
+    /// Adds `count` units. A day past the end of the month overflows into the next month.
     pub fn shift(self, count: i64, unit: Unit) -> std::result::Result<Self, Diagnostic> {
         let by = |delta: Option<TimeDelta>| self.local.checked_add_signed(delta?);
         let local = match unit {
@@ -143,7 +143,7 @@ pub fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// Numbers of fixed widths.
+/// Parses `N` decimal numbers between separators, each with exactly the given number of digits.
 fn numbers<const N: usize>(text: &str, separator: char, widths: [usize; N]) -> Option<[u32; N]> {
     let numbers = text.splitn(N, separator).zip(widths).map(|(part, width)| {
         if part.len() != width || !is_digits(part) {

@@ -77,6 +77,7 @@ fn decode(content: &str) -> Result<Vec<u8>> {
     Ok(block.into_contents())
 }
 
+/// The DER certificates that the server at `url` presents. Only `https` URLs use the proxy.
 fn fetch(url: &str, verify: bool, settings: &Settings) -> Result<Vec<Vec<u8>>> {
     let url = uri::parse(url).map_err(failure("Invalid URL"))?;
     let host = uri::host(&url);

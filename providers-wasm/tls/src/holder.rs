@@ -65,6 +65,7 @@ impl Holder {
             failure("Failed to parse private key PEM")(error).at_attribute("private_key_pem")
         })?;
         self.key_algorithm = key.algorithm().into();
+
         let subject = self
             .subject
             .known()
@@ -72,6 +73,7 @@ impl Holder {
             .map(Subject::to_name)
             .transpose()
             .map_err(failure(summary))?;
+
         for (name, texts) in [("ip_addresses", &self.ip_addresses), ("uris", &self.uris)] {
             if texts
                 .known()
@@ -94,6 +96,7 @@ impl Holder {
             )?,
             names("uris", &self.uris, "Invalid URI", uri_name)?,
         ];
+
         let public_key = key.public().map_err(failure(summary))?;
         Ok((
             key,
@@ -106,6 +109,7 @@ impl Holder {
     }
 }
 
+/// Parses the `texts` of an attribute as subject alternative names. Errors get this `summary`.
 fn names(
     attribute: &str,
     texts: &Texts,

@@ -142,7 +142,7 @@ impl Key {
         AlgorithmIdentifierRef { oid, parameters }
     }
 
-    /// The algorithm's own structure.
+    /// Encodes the key in the DER structure of its own algorithm, without a PKCS #8 wrapper.
     fn to_der(&self, parameters: Option<EcParameters>) -> Fallible<Vec<u8>> {
         Ok(match self {
             Self::Rsa(key) => key.to_pkcs1_der()?.as_bytes().to_vec(),
@@ -196,6 +196,7 @@ impl Key {
         AlgorithmIdentifierOwned { oid, parameters }
     }
 
+    /// Signs the DER encoding of `structure`.
     pub fn sign(&self, structure: &impl Encode) -> Fallible<BitString> {
         let message = structure.to_der()?;
         let signature = match self {

@@ -75,6 +75,7 @@ impl Resource for LocallySigned {
     }
 }
 
+/// The issuer for a certificate that `authority` signs. Fails if `key` is not the authority's.
 fn issuer(authority: TbsCertificate, key: Key, applicant: &Applicant) -> Fallible<Issuer> {
     if key.public()?.subject_public_key != authority.subject_public_key_info.subject_public_key {
         return Err("ca_private_key_pem is not the key of ca_cert_pem".into());

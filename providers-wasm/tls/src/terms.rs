@@ -62,6 +62,7 @@ impl Terms {
         self.is_authority() || self.set_subject_key_id == Attr::Known(true)
     }
 
+    /// Whether the certificate has expired, or will within `early_renewal_hours`.
     fn is_due(&self) -> bool {
         let early = self
             .early_renewal_hours
@@ -90,6 +91,7 @@ impl Terms {
         is_due.then(|| Path::attribute("ready_for_renewal"))
     }
 
+    /// Issues the certificate, valid from now, and fills in the computed attributes.
     pub fn issue(&mut self, applicant: Applicant, issuer: Issuer) -> Result<()> {
         if self.is_authority() && applicant.subject.is_empty() {
             return Err(Diagnostic::error(
@@ -126,6 +128,7 @@ impl Terms {
         Ok(())
     }
 
+    /// The extensions for key usages, basic constraints and key identifiers.
     fn extensions(&self, applicant: &Applicant, issuer: &Issuer) -> Fallible<Vec<Extension>> {
         let ca = self.is_authority();
         let length = self

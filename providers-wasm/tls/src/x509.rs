@@ -156,7 +156,7 @@ pub fn extension<T: AssociatedOid + Encode>(value: &T, critical: bool) -> Fallib
     })
 }
 
-/// RFC 5280 demands the short form up to the year 2049.
+/// Encodes a time for a certificate. RFC 5280 demands the short form up to the year 2049.
 fn time(time: SystemTime) -> Fallible<Time> {
     let time = DateTime::from_system_time(time)?;
     Ok(UtcTime::from_date_time(time)

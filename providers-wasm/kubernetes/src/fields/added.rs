@@ -17,7 +17,8 @@ pub struct Detection {
 }
 
 impl Detection {
-    /// Subresources hold `status` and the replicas that autoscalers set. `kubectl rollout restart`
+    /// Whether the fields that `manager` adds count as drift. Subresources are exempt, because they
+    /// hold `status` and the replicas that autoscalers set. So is `kubectl rollout restart`, which
     /// only adds a timestamp.
     pub fn covers(&self, manager: &Manager) -> bool {
         let is_exempt = manager.is_control_plane()

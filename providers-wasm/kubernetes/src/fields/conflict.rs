@@ -6,6 +6,7 @@ use crate::fields::managers::Manager;
 
 const FIELDS_SHOWN: usize = 10;
 
+/// A field that an update would change, and the other manager that owns it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Conflict {
     pub manager: String,
@@ -30,6 +31,7 @@ impl Conflict {
         *self == Self::new(manager, self.field.clone())
     }
 
+    /// The manager as the server names it in a conflict.
     fn party(&self) -> String {
         let subresource = if self.subresource.is_empty() {
             String::new()

@@ -140,6 +140,7 @@ pub fn strip(fields: &FieldSet, live: &Json) -> FieldSet {
     })
 }
 
+/// Whether the field at `path` in `live` has its well-known default. Always false for custom kinds.
 pub fn is_default(live: &Json, path: &[impl AsRef<str>]) -> bool {
     let Some((within, name, parent)) = locate(live, path) else {
         return false;
@@ -175,6 +176,7 @@ pub fn is_default(live: &Json, path: &[impl AsRef<str>]) -> bool {
     }
 }
 
+/// Whether the field at `path` holds an address, a port or a volume that the cluster allocates.
 fn is_allocated(live: &Json, path: &[&str]) -> bool {
     match locate(live, path) {
         Some(("spec", "clusterIP", spec)) => spec["clusterIP"] != "None",
@@ -205,6 +207,7 @@ fn locate<'a>(live: &'a Json, path: &'a [impl AsRef<str>]) -> Option<(&'a str, &
     ))
 }
 
+/// The default `imagePullPolicy` for an image reference.
 fn pull_policy(image: &str) -> &'static str {
     let (name, digest) = image.split_once('@').unwrap_or((image, ""));
     match name

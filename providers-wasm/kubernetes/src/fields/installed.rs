@@ -12,8 +12,9 @@ use crate::body::body;
 use crate::error::Result;
 use crate::manifest::{LAST_APPLIED, OWNER, SERVER_ANNOTATIONS, SERVER_METADATA, remove};
 
-/// What kubectl, Helm or the field manager `own` set, and what people have edited since. Without
-/// any of these, it is what every writer outside the control plane set.
+/// Builds a manifest from the fields of `live` that kubectl, Helm or the field manager `own` set,
+/// and those that people have edited since. If no such installer has written the object, uses the
+/// fields of every writer outside the control plane.
 pub fn manifest(live: &Json, own: &str, default_namespace: &str) -> Result<Value> {
     let mut managers = managers(live);
     managers.retain(|manager| {
@@ -27,6 +28,7 @@ pub fn manifest(live: &Json, own: &str, default_namespace: &str) -> Result<Value
     {
         managers.retain(|manager| manager.is_installer() || manager.is(own) || manager.is_manual());
     }
+
     let mut manifest = json!({"apiVersion": live["apiVersion"], "kind": live["kind"], "metadata": {"name": live["metadata"]["name"]}});
     // The object does not show whether its manifest had a namespace. Those of a chart usually do.
     let is_from_chart = managers.iter().any(Manager::is_helm);
@@ -36,6 +38,8 @@ pub fn manifest(live: &Json, own: &str, default_namespace: &str) -> Result<Value
     {
         manifest["metadata"]["namespace"] = namespace.into();
     }
+
+    // kubectl's copy of the manifest has the values as they were written, so it takes precedence.
     let applied = last_applied(live);
     let (from_annotation, from_object): (Vec<_>, Vec<_>) = managers
         .iter()
@@ -62,6 +66,7 @@ pub fn intended(manager: &Manager, live: &Json, applied: &Json) -> FieldSet {
     }
 }
 
+/// Whether `applied`, the last-applied annotation, is the manifest that `manager` wrote.
 fn is_described_by(manager: &Manager, applied: &Json) -> bool {
     !applied.is_null() && !manager.applies && manager.is_installer() && !manager.is_helm()
 }
@@ -76,6 +81,7 @@ pub fn last_applied(live: &Json) -> Json {
         .unwrap_or_default()
 }
 
+/// The parsed last-applied annotation, or null.
 fn annotation(live: &Json) -> Json {
     live["metadata"]["annotations"][LAST_APPLIED]
         .as_str()

@@ -37,6 +37,7 @@ const CONTROL_PLANE: [&str; 7] = [
 /// one of these words.
 const CONTROLLER_WORDS: [&str; 4] = ["controller", "operator", "injector", "manager"];
 
+/// One entry of `managedFields`: a writer, and the fields that it owns.
 #[derive(Clone, Debug)]
 pub struct Manager {
     pub name: String,
@@ -48,7 +49,7 @@ pub struct Manager {
     pub fields: FieldSet,
 }
 
-/// One manager for each entry, in the same order.
+/// Parses the `managedFields` of `live`. There is one manager for each entry, in the same order.
 pub fn managers(live: &Json) -> Vec<Manager> {
     let mut managers: Vec<_> = entries(live).iter().map(Manager::parse).collect();
     let all = fields_of(&managers);
@@ -71,6 +72,7 @@ pub fn fields_of<'m>(managers: impl IntoIterator<Item = &'m Manager>) -> FieldSe
     FieldSet::union(managers.into_iter().map(|manager| &manager.fields))
 }
 
+/// The path of an annotation in a [`FieldSet`].
 pub fn annotation(name: &str) -> [String; 3] {
     ["metadata", "annotations", name].map(step::field)
 }
@@ -87,8 +89,8 @@ impl Manager {
         }
     }
 
-    /// After a server-side apply of `stringData`, nobody owns the keys in `data` that the server
-    /// made from it.
+    /// Adds the keys that this manager owns in `stringData` to its fields in `data`. The server
+    /// moves the values there, but leaves them without an owner.
     fn claim_string_data(&mut self) {
         let keys = self.fields.child("f:stringData").clone();
         for (key, _) in keys.children() {
@@ -122,6 +124,7 @@ impl Manager {
         CONTROL_PLANE.contains(&self.name.as_str())
     }
 
+    /// Whether this is the control plane or, judging by its name, another controller.
     pub fn is_controller(&self) -> bool {
         self.is_control_plane()
             || !self.is_installer()

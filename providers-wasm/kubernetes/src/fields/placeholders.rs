@@ -43,6 +43,7 @@ pub fn filled(body: &Json, live: &Json) -> FieldSet {
     FieldSet::union(&sets)
 }
 
+/// Whether `body` has the field at `path`, with a blank value.
 fn is_empty_in(body: &Json, path: &[&str]) -> bool {
     let field = path
         .split_last()
@@ -50,6 +51,7 @@ fn is_empty_in(body: &Json, path: &[&str]) -> bool {
     field.is_some_and(step::is_blank)
 }
 
+/// Whether manifests commonly leave the field at `path` empty for somebody else to fill in.
 fn is_well_known(body: &Json, path: &[&str]) -> bool {
     match (body["kind"].as_str().unwrap_or_default(), path) {
         ("ClusterRole", ["f:rules"]) => !body["aggregationRule"].is_null(),

@@ -77,8 +77,8 @@ impl FieldSet {
         node.is_member = true;
     }
 
-    /// An atomic value and an empty struct look the same in one manager's set. The other managers'
-    /// sets may tell them apart.
+    /// Copies `has_parts` from `all`, the union of all managers' sets. In the set of a single
+    /// manager, an atomic value and an empty struct look the same.
     pub fn learn_parts(&mut self, all: &Self) {
         self.has_parts |= all.has_parts;
         for (step, below) in &mut self.children {
@@ -109,6 +109,7 @@ impl FieldSet {
         self.children.get(step).unwrap_or(&EMPTY)
     }
 
+    /// The node at `path`, or an empty set if there is none.
     pub fn follow(&self, path: &[impl AsRef<str>]) -> &Self {
         path.iter()
             .fold(self, |node, step| node.child(step.as_ref()))
@@ -119,6 +120,7 @@ impl FieldSet {
         self.filter_at(&mut Vec::new(), &keep)
     }
 
+    /// The recursion of [`Self::filter`]. `path` leads to `self`, and is restored before returning.
     fn filter_at<'s>(
         &'s self,
         path: &mut Vec<&'s str>,
@@ -173,7 +175,8 @@ impl FieldSet {
         paths
     }
 
-    /// Copies the members that `into` lacks. Elements are appended in the order of `from`.
+    /// Copies the values of this set's members from `from` to `into`, unless `into` has them
+    /// already. List elements are appended in the order of `from`.
     pub fn copy(&self, from: &Json, into: &mut Json) {
         let mut steps: Vec<_> = self.children().collect();
         if let Json::Array(elements) = from {
@@ -192,7 +195,8 @@ impl FieldSet {
         }
     }
 
-    /// The members of the value at `step`, if it has any.
+    /// The parts of `source` that are in this set, if there are any. `step` selects `source` in its
+    /// parent, and supplies the keys if `source` is a list element.
     fn extract(&self, source: &Json, step: &str) -> Option<Json> {
         if source.is_null() {
             return None;

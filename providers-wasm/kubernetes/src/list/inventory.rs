@@ -44,13 +44,14 @@ pub enum Scope {
     Cluster,
 }
 
+/// What an inventory knows about one object.
 pub struct Entry {
     pub id: Id,
     pub uid: String,
     pub owners: Vec<Owner>,
     /// The object with nothing but its mark. Other annotations may hold a copy of a Secret.
     pub stub: Json,
-    /// Its mark, unless a controller has only copied that from another object.
+    /// The object's mark, unless a controller has only copied the mark from another object.
     pub managed_by: Option<String>,
 }
 
@@ -67,6 +68,7 @@ pub struct Gap {
     pub error: Option<Error>,
 }
 
+/// The objects in a scope, indexed by ID, UID and owner.
 #[derive(Default)]
 pub struct Inventory {
     /// Sorted by [`order`]. Objects that are already being deleted are left out.
@@ -102,6 +104,7 @@ struct ManagedFields {
     manager: String,
 }
 
+/// Parses one item of a metadata list. Returns `None` if the object is already being deleted.
 fn entry(item: &RawValue, kind: &Kind) -> Result<Option<Entry>> {
     let Metadata {
         namespace,
@@ -114,6 +117,7 @@ fn entry(item: &RawValue, kind: &Kind) -> Result<Option<Entry>> {
     } = parse::<Item>(item)?.metadata;
     let mut owners = owner_references.unwrap_or_default();
     let mut annotations = annotations.unwrap_or_default();
+
     if let Some(uid) = annotations.remove(ACCOUNT_UID)
         && kind.kind == "Secret"
     {
@@ -122,6 +126,7 @@ fn entry(item: &RawValue, kind: &Kind) -> Result<Option<Entry>> {
             uid,
         });
     }
+
     annotations.retain(|name, _| name == OWNER);
     // A Deployment copies its annotations to its ReplicaSets, which may outlive it.
     let may_be_copy =
@@ -136,6 +141,7 @@ fn entry(item: &RawValue, kind: &Kind) -> Result<Option<Entry>> {
                     .any(|entry| entry.manager == manager_of(mark))
         })
         .cloned();
+
     let stub = if annotations.is_empty() {
         Json::Null
     } else {
@@ -156,6 +162,7 @@ fn entry(item: &RawValue, kind: &Kind) -> Result<Option<Entry>> {
     }))
 }
 
+/// The sort key of an inventory, which keeps the objects of a namespace together.
 fn order(id: &Id) -> (Option<&str>, &str, &str, &str) {
     (id.namespace.as_deref(), &id.group, &id.kind, &id.name)
 }
@@ -184,6 +191,7 @@ impl Inventory {
         Recent::default().take(scope, api)
     }
 
+    /// An empty inventory, for when nothing could be listed.
     pub fn unavailable(gap: Gap) -> Self {
         Self {
             gaps: vec![gap],
@@ -192,6 +200,7 @@ impl Inventory {
         }
     }
 
+    /// Adds the objects of one kind, and a gap if their list failed or is incomplete.
     fn add(&mut self, kind: &Kind, listed: Result<Listed<Entry>>) {
         let error = match found(listed) {
             Ok(None) => return,
@@ -211,6 +220,7 @@ impl Inventory {
         self.is_limited = true;
     }
 
+    /// Sorts the entries, and builds the lookups by UID and by owner.
     fn index(&mut self) {
         self.entries.sort_by(|a, b| order(&a.id).cmp(&order(&b.id)));
         for (at, entry) in self.entries.iter().enumerate() {
@@ -268,6 +278,7 @@ struct Recent {
 }
 
 impl Recent {
+    /// The cached inventory of `scope`, or a new one unless the time for listing is used up.
     fn get(&mut self, scope: &Scope, api: &Api) -> Rc<Inventory> {
         if let Some(inventory) = self.inventories.get(scope) {
             return Rc::clone(inventory);
@@ -278,6 +289,8 @@ impl Recent {
                 error: None,
             }));
         }
+
+        // Bound the memory by forgetting the inventories of single namespaces.
         let cached_entries: usize = self
             .inventories
             .values()
@@ -287,6 +300,7 @@ impl Recent {
             self.inventories
                 .retain(|scope, _| !matches!(scope, Scope::Namespace(_)));
         }
+
         let start = Instant::now();
         let inventory = Rc::new(self.take(scope, api));
         self.time_spent += start.elapsed();
@@ -296,6 +310,7 @@ impl Recent {
         inventory
     }
 
+    /// Lists all objects in `scope` whose kind can be deleted, except Events.
     fn take(&mut self, scope: &Scope, api: &Api) -> Inventory {
         let Deletable { kinds, failures } = match self
             .kinds
@@ -309,6 +324,7 @@ impl Recent {
                 });
             }
         };
+
         // Events are numerous, own nothing, and expire anyway.
         let is_event = |kind: &Kind| {
             kind.kind == "Event" && matches!(group_of(&kind.api_version), "" | "events.k8s.io")
@@ -343,6 +359,8 @@ impl Api {
         {
             *recent = Recent::default();
         }
+
+        // Once several namespaces were asked for, a single list of all namespaces is cheaper.
         let namespaces = recent
             .inventories
             .keys()

@@ -34,6 +34,8 @@ pub fn creation(object: &Object, target: &Target, api: &Api) -> Result<Request> 
     Ok(api.patch(target, &body, &api.manager, false))
 }
 
+/// Creates or updates an object, records the claim on it, and waits until it is ready. If the wait
+/// fails, the object is still recorded, and the next apply waits again.
 pub fn run(mut object: Object, mode: Mode<'_>, context: &Context) -> pravo_sdk::Result<Object> {
     let api = context.configuration;
     let (target, live) = prerequisites::once_present(&mut object, api, |object| {
@@ -56,6 +58,8 @@ pub fn run(mut object: Object, mode: Mode<'_>, context: &Context) -> pravo_sdk::
     Ok(object)
 }
 
+/// Writes the object. If that fails because `managedFields` name a version that is no longer
+/// served, repairs them and tries once more.
 fn send(object: &mut Object, mode: Mode<'_>, context: &Context) -> Result<(Target, Json)> {
     let api = context.configuration;
     let target = object.destination(api, object.parsed_id())?;
@@ -86,6 +90,8 @@ fn is_own_object(live: &Json, prior: &Object, claim: &Claim) -> bool {
     live["metadata"]["uid"].as_str() == prior.uid() || is_made_by(live, owner_of(&claim.mark))
 }
 
+/// Creates the object. If it already exists with this project's mark, adopts and updates it. Fails
+/// if it exists without that mark.
 fn create_or_adopt(object: &mut Object, target: &Target, context: &Context) -> Result<Json> {
     let api = context.configuration;
     let outcome = creation(object, target, api)?.send();
@@ -99,6 +105,7 @@ fn create_or_adopt(object: &mut Object, target: &Target, context: &Context) -> R
             return Ok(created);
         }
     };
+
     if !is_made_by(&live, &api.owner) {
         return Err(Error::Foreign(target.id.clone()));
     }
@@ -119,8 +126,8 @@ fn create_or_adopt(object: &mut Object, target: &Target, context: &Context) -> R
     )
 }
 
-/// Updates the recorded object. If that is gone, its name must be free or belong to a restored
-/// copy.
+/// Updates the recorded object. If the object is gone, its name must be free or belong to a copy
+/// that was restored from a backup.
 fn update_own(prior: &Object, object: &Object, target: &Target, context: &Context) -> Result<Json> {
     let api = context.configuration;
     let claim = Claim::load(context);
@@ -132,7 +139,9 @@ fn update_own(prior: &Object, object: &Object, target: &Target, context: &Contex
     let update = Update::new(&prior.manifest, object, target, mark, api)?;
     let is_recorded = |live: &Json| live["metadata"]["uid"].as_str() == prior.uid();
     let is_own = |live: &Json| is_own_object(live, prior, &claim);
-    // Otherwise, the server reports the mark of another project as a conflict.
+
+    // Check the mark if this update could overwrite it. In any other update, the server reports the
+    // mark of another project as a conflict.
     let may_overwrite_mark = object.is_forced()
         || object.conflicts.known().is_some()
         || claim.manager() != owner_of(&claim.mark);
@@ -146,6 +155,7 @@ fn update_own(prior: &Object, object: &Object, target: &Target, context: &Contex
                 .to_owned(),
         ));
     }
+
     if Takeover::is_possible(object, &claim, api) {
         // The server would not refuse the takeover of an object that needs this repair, but would
         // erase all of its managers.
@@ -163,6 +173,9 @@ fn update_own(prior: &Object, object: &Object, target: &Target, context: &Contex
             }
         })?;
     }
+
+    // The write is tied to the recorded UID, so a refusal may mean that the name now belongs to
+    // another object, or to none.
     match write(prior, object, update.clone().only_for(prior.uid()), context) {
         Err(error)
             if matches!(error.code(), Some(409 | 422)) || matches!(error, Error::Conflicts(_)) =>
@@ -205,7 +218,8 @@ fn take_stale_defaults(object: &Object, update: &Update, error: &Error) -> Resul
     })
 }
 
-/// Reads the object and rewrites its `managedFields`. Returns whether there was anything to take.
+/// Reads the object, and rewrites its `managedFields` with the takeover that `decide` returns.
+/// Returns whether there was anything to take.
 fn take_over(update: &Update, decide: impl Fn(&Json) -> Result<Takeover>) -> Result<bool> {
     let attempt = || {
         let Some(live) = update.api.get(&update.target)? else {
@@ -230,6 +244,7 @@ fn take_over(update: &Update, decide: impl Fn(&Json) -> Result<Takeover>) -> Res
     attempt()
 }
 
+/// Sends the update, and forces it if [`Object::may_force`] allows its conflicts.
 fn write(prior: &Object, object: &Object, mut update: Update, context: &Context) -> Result<Json> {
     let live = update.resolve(update.request(false).send(), |conflicts| {
         object.may_force(prior, conflicts)

@@ -71,12 +71,13 @@ impl Claim {
         Self::amend(context, |claim| claim.home = Some(home));
     }
 
+    /// The record's claim, with this project's mark if it has none or has another project's.
     pub fn load(context: &Context) -> Self {
         let mut claim = Self::as_stored(context);
         if claim.mark.is_empty() {
             claim.mark.clone_from(&context.configuration.owner);
         }
-        // The record has come from another root. Its next update marks the object as this project's.
+        // A record that has come from another root gets this project's mark with its next update.
         let owner = &context.configuration.owner;
         if let Some(project) = project_of(owner)
             && is_other_project(&claim.mark, owner)
@@ -112,8 +113,9 @@ impl Claim {
         }
     }
 
-    /// A new mark for an imported object that has this project's already. Its earlier record may have
-    /// moved to another project, which must notice the import.
+    /// A new mark for an imported object that already has this project's mark, and otherwise
+    /// `None`. The object's earlier record may have moved to another project, which must notice the
+    /// import.
     pub fn renewed_mark(&self, live: &Json) -> Option<String> {
         (manifest::mark(live) == Some(&self.mark))
             .then(|| adoption_mark(live, owner_of(&self.mark)))
@@ -124,7 +126,8 @@ impl Claim {
         mark == self.mark || Some(mark) == self.previous_mark.as_deref()
     }
 
-    /// Whether another project has marked the object since it was claimed. `owner` is this one.
+    /// Whether another project has marked the object since it was claimed. `owner` is the mark of
+    /// this project.
     pub fn is_lost(&self, live: &Json, owner: &str) -> bool {
         manifest::mark(live).is_some_and(|mark| {
             !self.expects(mark) && ![owner_of(&self.mark), owner].contains(&owner_of(mark))
@@ -162,8 +165,9 @@ impl Claim {
         manager_of(&self.mark)
     }
 
-    /// Whether a manager installed the object before it was imported. One that writes to it
-    /// afterwards is just another writer.
+    /// Whether `manager` installed the object before it was imported, so that pravo inherits its
+    /// fields. `all` has all managers of the object. A manager that only writes after the import is
+    /// just another writer.
     pub fn succeeds(&self, manager: &Manager, all: &[Manager]) -> bool {
         // An import leaves pravo without fields, or sharing them with the installer. A later
         // client-side write only takes fields away.

@@ -25,6 +25,8 @@ pub use plan::{plan, plan_replacements};
 /// The annotation with which a chart or a person says that an object must outlive its release.
 const RESOURCE_POLICY: &str = "helm.sh/resource-policy";
 
+/// Whether the object stays in the cluster when its resource is deleted. `keep` decides, or else
+/// Helm's resource policy.
 pub fn is_kept(object: &Object) -> bool {
     let asks_for_it =
         |part| is_keep_policy(text(part, &["metadata", "annotations", RESOURCE_POLICY]));
@@ -39,6 +41,7 @@ fn is_keep_policy(policy: Option<&str>) -> bool {
     policy.is_some_and(|policy| policy.trim().eq_ignore_ascii_case("keep"))
 }
 
+/// The propagation policy for deleting the object.
 fn policy(object: &Object) -> &str {
     object.deletion.known().map_or("Background", String::as_str)
 }
@@ -86,7 +89,8 @@ fn require_no_foreign<'e>(
     )
 }
 
-/// The token controller deletes the tokens of an account under any policy.
+/// Whether deleting the object also deletes its dependents. The token controller deletes the tokens
+/// of a ServiceAccount under any policy.
 fn takes_dependents(id: &Id, object: &Object) -> bool {
     policy(object) != "Orphan" || is_account(id)
 }
@@ -95,6 +99,7 @@ fn is_account(id: &Id) -> bool {
     id.group.is_empty() && id.kind == "ServiceAccount"
 }
 
+/// Deletes the recorded object, and waits until it is gone.
 pub fn run(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     let api = context.configuration;
     api.discovered.forget_failures();
@@ -116,7 +121,8 @@ pub fn run(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     })
 }
 
-/// Requests the deletion. Returns the object to wait for and its UID.
+/// Requests the deletion. Returns the object to wait for and its UID, or `None` if the object is
+/// gone or has to be left in place.
 fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
     let api = context.configuration;
     let Some(target) = found(object.location(api))? else {
@@ -126,6 +132,7 @@ fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
         return Ok(None);
     };
     let uid = live["metadata"]["uid"].clone();
+
     if !is_recorded(&live, object, context) {
         context.warn(Diagnostic::warning(
             format!("{} was left in place", target.id),
@@ -143,6 +150,7 @@ fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
         ));
         return Ok(None);
     }
+
     if !is_terminating(&live) {
         contents::check_other_projects(&target.id, &live, api)?;
         if takes_dependents(&target.id, object) {

@@ -36,7 +36,8 @@ pub fn needs_repair(target: &Target, api: &Api) -> bool {
     }
 }
 
-/// Reads the object, and repairs it if it is this project's. Returns whether it needed that.
+/// Reads the object, and repairs its `managedFields` if `is_own` accepts it. Returns whether a
+/// repair was made.
 pub fn repair(target: &Target, api: &Api, is_own: impl Fn(&Json) -> bool) -> Result<bool> {
     if target.kind.definition().is_none() {
         return Ok(false);
@@ -92,7 +93,8 @@ fn unserved<'j>(live: &'j Json, target: &Target, api: &Api) -> Result<BTreeSet<&
     Ok(unserved)
 }
 
-/// Every manager keeps its fields. One that has written in both versions gets a single entry.
+/// Moves the `managedFields` entries of the `dropped` versions to the version `served`. Every
+/// manager keeps its fields. A manager that has written in both versions gets a single entry.
 fn move_entries(entries: &[Json], dropped: &BTreeSet<&str>, served: &str) -> Vec<Json> {
     let mut moved: Vec<Json> = Vec::new();
     for entry in entries {

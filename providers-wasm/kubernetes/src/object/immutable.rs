@@ -1,4 +1,4 @@
-//! The fields of built-in kinds that are known to be immutable, for plans that cannot ask the server.
+//! The known immutable fields of built-in kinds, for plans that cannot ask the server.
 //!
 //! A needless replacement destroys an object, while a missed one only stops the apply. So a
 //! difference counts only if the server cannot take it for another spelling or a default.
@@ -12,7 +12,7 @@ use crate::id::group_of;
 use crate::manifest::{self, is_core, part, text};
 use crate::quantity;
 
-/// By group and kind.
+/// An API group, some of its kinds, and the paths of their immutable fields.
 const IMMUTABLE: [(&str, &[&str], &[&str]); 10] = [
     (
         "",
@@ -96,8 +96,8 @@ const WITHOUT_DEFAULTS: [&str; 8] = [
 /// The fields that hold quantities.
 const QUANTITIES: [&str; 4] = ["divisor", "limits", "requests", "sizeLimit"];
 
-/// The immutable fields whose known values differ from the object's. The manifest of an imported
-/// object is a reconstruction, so what the new one lacks may never have been set.
+/// The paths of the immutable fields that `manifest` certainly changes. If `is_imported`, the
+/// recorded manifest is a reconstruction, so a field that `manifest` lacks is not a change.
 pub fn changes(prior: &Object, manifest: &Value, is_imported: bool) -> Vec<Path> {
     let old = with_encoded_data(&prior.manifest);
     let new = with_encoded_data(manifest);
@@ -126,6 +126,7 @@ pub fn changes(prior: &Object, manifest: &Value, is_imported: bool) -> Vec<Path>
     changed.collect()
 }
 
+/// The dotted paths of the fields that are immutable in the recorded object.
 fn fields(prior: &Object, manifest: &Value) -> Vec<&'static str> {
     let group = group_of(prior.field(&["apiVersion"]));
     let kind = prior.field(&["kind"]);
@@ -189,13 +190,15 @@ struct Comparison {
 }
 
 impl Comparison {
-    /// Compares the recorded manifest, the new one and the object at the path `names`.
+    /// Whether the new manifest certainly changes the value at the path `names`. `old`, `new` and
+    /// `live` are that value in the recorded manifest, the new manifest and the recorded object.
     fn differs<'v>(&self, [old, new, live]: [&'v Value; 3], names: &mut Vec<&'v str>) -> bool {
         let name = names.last().copied().unwrap_or_default();
         let parent = names.iter().rev().nth(1).copied().unwrap_or_default();
         if new == old || new == live || new.is_unknown() || self.skipped.contains(&name) {
             return false;
         }
+
         match (old, new) {
             (Value::Map(_), Value::Null) | (_, Value::Map(_)) => {
                 let keys = [old, new].into_iter().filter_map(Value::as_map).flatten();
@@ -208,12 +211,14 @@ impl Comparison {
                     differs
                 })
             }
+            // A removed field is only a certain change if no default can take its place.
             (_, Value::Null) => {
                 let has_no_default = old.as_list().is_some()
                     || WITHOUT_DEFAULTS.contains(&parent)
                     || name == "value" && parent == "env";
                 self.counts_removals && has_no_default && !old.is_zero() && !live.is_null()
             }
+            // Elements are compared by position, with the lists that have the same length.
             (_, Value::List(elements)) => {
                 let [old, live] = [old, live].map(|list| {
                     Some(list.as_list().unwrap_or_default())

@@ -15,6 +15,8 @@ use crate::id::Id;
 use crate::manifest::{OWNER, mark, stored};
 use crate::mark::{manager_of, owner_of};
 
+/// Reads the object whose ID is `text`, and builds its record with a reconstructed manifest. Warns
+/// if another project, Helm or Flux also manages the object.
 pub fn run(text: &str, context: &Context) -> Result<Object> {
     let api = context.configuration;
     api.discovered.forget_failures();
@@ -41,9 +43,9 @@ pub fn run(text: &str, context: &Context) -> Result<Object> {
     })
 }
 
-/// Whether an object is updated even if its manifest is the same. One that was imported or moved from
-/// another project needs this project's mark. A saved plan cannot hold the values of an imported
-/// Secret before there is a state, so the apply has to get them from the server.
+/// Whether an object is updated even if its manifest is the same. An object that was imported or
+/// moved from another project needs this project's mark. A saved plan cannot hold the values of an
+/// imported Secret before there is a state, so the apply has to get them from the server.
 pub fn needs_update(recorded: &Object, context: &Context) -> bool {
     let claim = Claim::load(context);
     claim.previous_mark.is_some()
@@ -62,11 +64,12 @@ pub fn set_mark(imported: &Object, context: &Context) -> Result<()> {
     let target = imported.location(api)?;
     let live = api::object(Request::get(api.url(&target)).send())?;
     let live = dropped_versions::repair_once(&live, &target, api)?.unwrap_or(live);
+
     if let Some(mark) = claim.renewed_mark(&live) {
         let patch = |live, metadata| api.merge_metadata(&target, live, metadata, claim.manager());
         let marked = patch(&live, json!({"annotations": {OWNER: mark}}))?;
-        // That patch has taken the annotation from pravo's server-side apply. If this one loses a race, the
-        // next change of the mark reports a conflict.
+        // The first patch has taken the annotation from pravo's server-side apply, so give it back.
+        // If this patch loses a race, the next change of the mark reports a conflict.
         let _ = patch(
             &marked,
             json!({"managedFields": live["metadata"]["managedFields"]}),
@@ -74,6 +77,7 @@ pub fn set_mark(imported: &Object, context: &Context) -> Result<()> {
         Claim::store(context, &target.id, &marked, Migration::Pending);
         return Ok(());
     }
+
     if claim.is_lost(&live, &api.owner) {
         return Err(Error::Other(
             "Another root has adopted it since the plan.".to_owned(),
@@ -89,6 +93,7 @@ pub fn set_mark(imported: &Object, context: &Context) -> Result<()> {
             claim.manager()
         )));
     }
+
     let metadata =
         json!({"name": target.id.name, "uid": imported.uid(), "annotations": {OWNER: claim.mark}});
     let body = json!({"apiVersion": target.kind.api_version, "kind": target.id.kind, "metadata": metadata});
@@ -131,6 +136,7 @@ fn find(id: &Id, api: &Api) -> Result<(Target, Json)> {
     Ok((target, live))
 }
 
+/// Warns if the object has the mark of another project.
 fn other_project(target: &Target, live: &Json, api: &Api) -> Option<Diagnostic> {
     let other = mark(live)
         .map(owner_of)
@@ -145,8 +151,8 @@ fn other_project(target: &Target, live: &Json, api: &Api) -> Option<Diagnostic> 
     ))
 }
 
-/// Helm deletes what its release Secrets list. pravo does not delete those, because the release may
-/// have objects that are not imported.
+/// Warns, once for each release, that Helm still manages the object. pravo does not delete the
+/// release's Secrets itself, because the release may have objects that are not imported.
 fn helm_release(live: &Json, api: &Api) -> Option<Diagnostic> {
     let annotations = &live["metadata"]["annotations"];
     let name = annotations[HELM_RELEASE].as_str()?;
@@ -171,7 +177,8 @@ fn helm_release(live: &Json, api: &Api) -> Option<Diagnostic> {
     is_first.then(|| Diagnostic::warning(format!("Helm still has the release {name}"), detail))
 }
 
-/// Flux keeps applying an object for as long as its source has it, and may prune it afterwards.
+/// Warns if Flux manages the object. Flux keeps applying an object for as long as its source has
+/// it, and may prune it afterwards.
 fn flux_source(live: &Json) -> Option<Diagnostic> {
     let sources = [("kustomize", "Kustomization"), ("helm", "HelmRelease")];
     sources.into_iter().find_map(|(group, kind)| {

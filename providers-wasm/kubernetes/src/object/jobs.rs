@@ -33,6 +33,7 @@ pub fn has_finished(live: &Json) -> bool {
     is_job(live) && (is_true(live, "Complete") || is_true(live, "Failed"))
 }
 
+/// The `ttlSecondsAfterFinished` of a Job. `None` for any other kind.
 fn time_to_live(live: &Json) -> Option<Duration> {
     if !is_job(live) {
         return None;
@@ -67,7 +68,8 @@ fn expiring_job(object: &Object) -> Option<Json> {
         .filter(|job| time_to_live(job).is_some())
 }
 
-/// A Job that is gone before its time to live could have passed was deleted by somebody.
+/// Whether the Job is old enough for its time to live to have passed. If not, and the Job is gone,
+/// somebody has deleted it.
 fn may_have_expired(job: &Json) -> bool {
     let created = job["metadata"]["creationTimestamp"]
         .as_str()
@@ -94,6 +96,8 @@ pub fn plan_rerun(plan: &mut Plan<Object>, context: &Context) {
     }
 }
 
+/// Plans a replacement if the recorded Job has failed, was deleted before it was ready, or has
+/// deleted itself and now has a different template or another immutable change.
 fn replace_if_needed(plan: &mut Plan<Object>, context: &Context) -> Result<()> {
     let api = context.configuration;
     let Some(prior) = &plan.prior else {

@@ -63,6 +63,8 @@ impl Change<'_> {
         kept.filter(|path, _| step::follow(&copy, path) != step::follow(self.answer, path))
     }
 
+    /// Adds to `kept` the removed fields at or below `path` that still have their old value in the
+    /// answer. `owned` has the fields of all managers at `path`.
     fn collect(&self, path: &mut Vec<String>, owned: &FieldSet, kept: &mut FieldSet) {
         let [old, new, answer] =
             [self.old, self.new, self.answer].map(|object| step::follow(object, path));
@@ -88,6 +90,7 @@ impl Change<'_> {
     }
 }
 
+/// The warning about the result of [`Change::kept_by_server`], unless that is empty.
 pub fn server_warning(kept: &FieldSet) -> Option<Diagnostic> {
     let detail = format!(
         "The server keeps their values: {}. Set them to the values that you want, or use \

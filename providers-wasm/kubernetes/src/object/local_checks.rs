@@ -28,6 +28,7 @@ use crate::{quantity, secrets};
 
 const CLUSTER_IP: [&str; 2] = ["spec", "clusterIP"];
 
+/// Runs the local checks on `plans`, which have no accepted dry run, and adds what they find.
 pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
     let Some(api) = plans.first().map(|(_, context)| context.configuration) else {
         return;
@@ -67,6 +68,7 @@ fn is_read_only(plan: &Plan<Object>) -> bool {
     plan.planned.conflicts.is_unknown()
 }
 
+/// Adds a diagnostic to the plan, without the secrets of the old and the new object.
 fn report(plan: &mut Plan<Object>, mut diagnostic: Diagnostic) {
     for object in plan.prior.iter().chain([&plan.planned]) {
         diagnostic.detail = object.redact(&diagnostic.detail);
@@ -74,7 +76,8 @@ fn report(plan: &mut Plan<Object>, mut diagnostic: Diagnostic) {
     plan.diagnostics.push(diagnostic);
 }
 
-/// `asked` has the namespaces that were looked up, with the error for those that are missing.
+/// Handles a create in a missing namespace as if the server had refused it. `asked` caches the
+/// namespaces that were looked up, with the error for those that are missing.
 fn check_namespace(
     plan: &mut Plan<Object>,
     context: &Context,
@@ -124,6 +127,7 @@ fn check_ports(plan: &mut Plan<Object>, context: &Context) {
     plan.planned.prerequisite = holder.into();
 }
 
+/// Warns about `sensitive` paths that are in neither the manifest nor the recorded object.
 fn check_sensitive_paths(plan: &mut Plan<Object>) {
     let Some(paths) = plan.planned.sensitive.known() else {
         return;
@@ -148,6 +152,8 @@ fn comparable_object(plan: &Plan<Object>, api: &Api) -> Option<Target> {
     (target.kind.api_version == plan.planned.field(&["apiVersion"])).then_some(target)
 }
 
+/// Warns about the leftover fields, scaling and conflicts that an update of `live` would cause.
+/// Plans a replacement instead if a headless Service is to get an address.
 fn check_update(
     plan: &mut Plan<Object>,
     context: &Context,

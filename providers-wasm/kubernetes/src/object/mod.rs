@@ -127,6 +127,7 @@ fn timeout(text: &str) -> std::result::Result<Duration, Problem> {
 }
 
 impl Object {
+    /// The string at a path in the manifest, or `""` if there is none.
     fn field(&self, fields: &[&str]) -> &str {
         text(&self.manifest, fields).unwrap_or_default()
     }
@@ -165,7 +166,8 @@ impl Object {
         unique.into_iter().collect()
     }
 
-    /// Without `force`, an apply only takes over what its plan has listed.
+    /// Whether an apply may take over the conflicting fields. Without `force`, it only takes over
+    /// those that its plan has listed.
     fn may_force(&self, prior: &Self, conflicts: &[Conflict]) -> bool {
         let planned: BTreeSet<_> = self.conflicts.known().into_iter().flatten().collect();
         conflicts.is_empty()
@@ -176,6 +178,7 @@ impl Object {
                 .all(|conflict| planned.contains(conflict))
     }
 
+    /// The provider's settings for added fields, combined with the resource's.
     fn detection(&self, api: &Api) -> Detection {
         Detection {
             is_enabled: self
@@ -210,6 +213,7 @@ impl Object {
         ))
     }
 
+    /// Like [`Self::destination`], but uses another API version if the manifest's lacks the kind.
     fn destination_in_any_version(&self, api: &Api, before: Option<Id>) -> error::Result<Target> {
         Ok(self.target(
             api.kind_in_any_version(self.field(&["apiVersion"]), self.field(&["kind"]))?,
@@ -254,6 +258,7 @@ impl Object {
         self.conflicts = Attr::Null;
     }
 
+    /// The object's name in messages: its ID, or the parts of the ID that the manifest has.
     fn title(&self) -> String {
         let parts = [
             &["kind"][..],
@@ -279,6 +284,7 @@ impl Object {
             .collect()
     }
 
+    /// The diagnostic "Cannot `verb` …" for `error`, without secrets, at the field that it names.
     fn failure(&self, verb: &str, error: &Error, api: &Api) -> Diagnostic {
         let described = error.describe(verb, &self.title(), &api.server);
         let field = error

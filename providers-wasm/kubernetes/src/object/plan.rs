@@ -39,6 +39,7 @@ struct DryRun<'a> {
     stand_ins: StandIns,
 }
 
+/// Plans the creates and updates in `plans`, with a dry run for each object that changes.
 pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
     for (plan, context) in &mut plans {
         if plan.prior.as_ref().is_some_and(|prior| {
@@ -50,11 +51,13 @@ pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
             .0
             .extend(other_namespace(plan, &context.configuration.namespace));
     }
+
     // The SDK leaves `object` known if nothing changes.
     plans.retain(|(plan, _)| plan.planned.object.is_unknown());
     let Some((_, first)) = plans.first() else {
         return;
     };
+
     first.configuration.discovered.forget_failures();
     dry_run_all(&mut plans);
     check_names(&mut plans);
@@ -84,10 +87,13 @@ fn other_namespace(plan: &Plan<Object>, default: &str) -> Option<Diagnostic> {
         .then(|| Diagnostic::warning(summary, detail))
 }
 
+/// Sends the dry runs of all plans concurrently, and completes each plan from its response. Plans
+/// without an accepted dry run get the local checks instead.
 fn dry_run_all(plans: &mut [(&mut Plan<Object>, &Context)]) {
     let Some(api) = plans.first().map(|(_, context)| context.configuration) else {
         return;
     };
+
     let mut asked = Vec::new();
     let mut requests = Vec::new();
     for (index, (plan, context)) in plans.iter_mut().enumerate() {
@@ -106,11 +112,13 @@ fn dry_run_all(plans: &mut [(&mut Plan<Object>, &Context)]) {
             Err(error) => refused(plan, context, None, &error),
         }
     }
+
     let wanted = asked
         .iter()
         .filter(|(.., dry_run)| dry_run.reads)
         .map(|(.., dry_run)| &dry_run.target);
     let mut objects = api.get_all(&wanted.collect::<Vec<_>>()).into_iter();
+
     let mut accepted = BTreeSet::new();
     for ((index, plan, context, dry_run), outcome) in asked.into_iter().zip(api::send_all(requests))
     {
@@ -148,6 +156,7 @@ fn check_names(plans: &mut [(&mut Plan<Object>, &Context)]) {
     let Some(api) = plans.first().map(|(_, context)| context.configuration) else {
         return;
     };
+
     let mut open = Vec::new();
     for (plan, context) in plans {
         let is_unchecked_create = plan.prior.is_none() && plan.planned.unchecked.known().is_some();
@@ -165,6 +174,7 @@ fn check_names(plans: &mut [(&mut Plan<Object>, &Context)]) {
         {
             continue;
         }
+
         // The kind may exist in another version, if this plan also changes its definition.
         let Ok(target) = plan
             .planned
@@ -177,6 +187,7 @@ fn check_names(plans: &mut [(&mut Plan<Object>, &Context)]) {
             open.push((plan, target));
         }
     }
+
     let found = api.get_all(&open.iter().map(|(_, target)| target).collect::<Vec<_>>());
     for ((plan, target), live) in open.into_iter().zip(found) {
         match live {
@@ -206,11 +217,13 @@ fn check_names(plans: &mut [(&mut Plan<Object>, &Context)]) {
     }
 }
 
+/// Notes in the plan why the server has not checked the object.
 pub fn unchecked(plan: &mut Plan<Object>, reason: &str) {
     plan.planned.unchecked = format!("the server has not checked this: {reason}").into();
 }
 
-/// Determines the object's target and, if a dry run is possible, the request for it.
+/// Plans the object's ID, and builds its dry run. Returns `None` if there is no dry run, because
+/// the object is replaced under another name or too much of it is unknown.
 fn prepare<'a>(
     plan: &mut Plan<Object>,
     context: &Context<'a>,
@@ -229,6 +242,7 @@ fn prepare<'a>(
         }
         plan.planned.id = before.to_string().into();
     }
+
     let manifest = &plan.planned.manifest;
     let is_open = |fields: &[&str]| part(manifest, fields).is_unknown();
     let is_named = !NAMING.into_iter().any(is_open);
@@ -237,12 +251,15 @@ fn prepare<'a>(
         let target = plan.planned.destination(api, claim.predecessor())?;
         plan.planned.id = target.id.to_string().into();
     }
+
     let manifest = &plan.planned.manifest;
     if !has_kind || manifest.is_unknown() || !plan.planned.has_known_settings() {
         unchecked(plan, "a part of it is not known yet");
         replace_without_server(plan, context)?;
         return Ok(None);
     }
+
+    // Unknown values are filled in from the record. A new object only has a default namespace.
     let stand_ins = match &plan.prior {
         _ if manifest.is_wholly_known() => StandIns::default(),
         Some(prior) => StandIns::new(manifest, [&prior.manifest, &prior.object]),
@@ -295,6 +312,8 @@ impl<'a> DryRun<'a> {
     }
 }
 
+/// Completes a plan from `outcome`, the response to its dry run. `live` is the object, if the dry
+/// run needed it to be read.
 fn conclude(
     plan: &mut Plan<Object>,
     context: &Context,
@@ -311,6 +330,7 @@ fn conclude(
     let Some(update) = update else {
         return conclude_create(plan, context, &target, &stand_ins, outcome);
     };
+    // The planner borrows the plan mutably, so the prior object is taken out meanwhile.
     let prior = plan.prior.take().unwrap_or_default();
     let concluded = Planner::new(plan, &prior, Claim::load(context), update, live, &stand_ins)
         .and_then(|planner| planner.conclude(outcome));
@@ -318,8 +338,9 @@ fn conclude(
     concluded
 }
 
-/// Keeps what the dry run shows about the known values, and nothing of its result. Returns whether
-/// the server has accepted it.
+/// Like [`conclude`], for a dry run in which stand-ins replace unknown values. The plan keeps the
+/// findings about the known values, but `object` stays unknown. Returns whether the server has
+/// accepted the dry run.
 fn conclude_with_stand_ins<'a>(
     plan: &mut Plan<Object>,
     context: &Context<'a>,
@@ -327,6 +348,7 @@ fn conclude_with_stand_ins<'a>(
     live: Option<Json>,
     mut outcome: http::Result<Response>,
 ) -> Result<bool> {
+    // Only the server knows the types of the stand-ins, so retry with the types that it asks for.
     for _ in 0..CORRECTIONS {
         let refusal = outcome.as_ref().ok().and_then(api::refusal);
         if !refusal.is_some_and(|refusal| dry_run.stand_ins.correct(&refusal)) {
@@ -336,6 +358,8 @@ fn conclude_with_stand_ins<'a>(
         outcome = request.send();
         dry_run = corrected;
     }
+
+    // Conclude as if the stand-ins were configured, and then restore the real manifest.
     let manifest = std::mem::replace(
         &mut plan.planned.manifest,
         dry_run.stand_ins.manifest.clone(),
@@ -345,13 +369,16 @@ fn conclude_with_stand_ins<'a>(
     let was_accepted = !planned.object.is_unknown();
     planned.manifest = manifest;
     planned.object = Value::Unknown;
-    // An object in an unknown namespace was tried in the default one, which may be missing or closed.
+
+    // An object in an unknown namespace was tried in the default namespace, which may be missing or
+    // closed to this user.
     let is_elsewhere =
         plan.prior.is_none() && part(&planned.manifest, &["metadata", "namespace"]).is_unknown();
     concluded.or_else(|error| match error.code() {
         Some(403 | 404) if is_elsewhere => Ok(()),
         _ => Err(error),
     })?;
+
     if was_accepted {
         planned.unchecked = "a part of it is not known yet; the server has checked the rest"
             .to_owned()
@@ -397,6 +424,7 @@ fn conclude_read_only(plan: &mut Plan<Object>, context: &Context) -> Result<()> 
     replace_without_server(plan, context)
 }
 
+/// Completes the plan for a new object from `outcome`, the response to its dry run.
 fn conclude_create(
     plan: &mut Plan<Object>,
     context: &Context,
@@ -436,6 +464,8 @@ pub fn expect(plan: &mut Plan<Object>, answer: Value, prior: &Value) {
             &pravo_sdk::Object::to_value(planned),
         ));
     }
+
+    // The awaited fields only get their values during the apply.
     let awaited_fields = planned.wait.known().and_then(|wait| wait.fields.known());
     for (path, _) in awaited_fields.into_iter().flatten() {
         forget(
@@ -445,6 +475,8 @@ pub fn expect(plan: &mut Plan<Object>, answer: Value, prior: &Value) {
     }
 }
 
+/// Completes a plan whose dry run failed with `error`. If the apply may still succeed, for example
+/// once a missing namespace exists, marks the plan as unchecked. Otherwise reports the error.
 pub fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Target>, error: &Error) {
     if error.status().is_some_and(Status::is_write_denied) {
         if let Err(error) = conclude_read_only(plan, context) {
@@ -452,6 +484,7 @@ pub fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Targe
         }
         return;
     }
+
     if let Some(target) = target
         && dropped_versions::may_explain(error, target)
         && dropped_versions::needs_repair(target, context.configuration)
@@ -461,6 +494,7 @@ pub fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Targe
             "its managedFields name a version that is no longer served, which the apply repairs",
         );
     }
+
     let is_replacement = plan.prior.is_none() && !Claim::load(context).id.is_empty();
     if let Some(status) = error.status()
         && is_replacement
@@ -470,6 +504,7 @@ pub fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Targe
             .push(replace::allocation_warning(&plan.planned, status));
         return unchecked(plan, "the object that it replaces is still there");
     }
+
     if let Some(missing) = error.missing() {
         if let Some(namespace) = error.status().and_then(Status::missing_namespace) {
             plan.planned.prerequisite = format!("Namespace/{namespace}").into();
@@ -497,6 +532,7 @@ pub fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Targe
         }
         return unchecked(plan, &format!("{missing} does not exist yet"));
     }
+
     let Diagnostic {
         summary,
         detail,

@@ -28,7 +28,7 @@ pub struct Planner<'a> {
     claim: Claim,
     update: Update<'a>,
     takeover: Takeover,
-    /// Those in the planned manifest.
+    /// The stand-ins in the planned manifest.
     stand_ins: &'a StandIns,
 }
 
@@ -62,7 +62,8 @@ impl<'a> Planner<'a> {
         })
     }
 
-    /// `first` is the response to the unforced dry run.
+    /// Completes the plan from `first`, the response to the unforced dry run. Conflicts are forced
+    /// in another dry run to get a result, and then reported unless the resource has `force`.
     pub fn conclude(mut self, first: http::Result<Response>) -> Result<()> {
         let mut conflicts = self.takeover.conflicts.clone();
         let outcome = self.update.resolve(first, |found| {
@@ -81,6 +82,7 @@ impl<'a> Planner<'a> {
                 self.warn(Diagnostic::warning(warning, ""));
             }
         }
+
         match outcome {
             Ok(answer) => self.accepted(answer, conflicts.is_empty())?,
             Err(Error::Status(refusal)) => {
@@ -106,7 +108,8 @@ impl<'a> Planner<'a> {
         });
     }
 
-    /// The host turns this warning into an error unless the operator passed `--force-conflicts`.
+    /// Lists `conflicts` in the plan, with a warning. The host turns the warning into an error
+    /// unless the operator passed `--force-conflicts`.
     fn report(&mut self, conflicts: Vec<Conflict>) {
         self.plan.planned.conflicts = self
             .plan
@@ -122,11 +125,15 @@ impl<'a> Planner<'a> {
         self.warn(Diagnostic::warning(summary, detail).at_attribute("conflicts"));
     }
 
+    /// Dry-runs the planned manifest as a new object with another name.
     fn copy(&self) -> Result<Json> {
         replace::copy(&self.plan.planned, self.update.api)
     }
 
+    /// Completes the plan from `answer`, the result of an accepted dry run. `is_uncontested` says
+    /// that the update has no conflicts.
     fn accepted(&mut self, mut answer: Json, is_uncontested: bool) -> Result<()> {
+        // The dry run could not remove the fields that are taken over, so predict the effect.
         let mut copy = None;
         if self.takeover.removes_content() {
             if let Some(refusal) = self.immutable_removals() {
@@ -139,8 +146,9 @@ impl<'a> Planner<'a> {
             &self.update.body,
             copy.as_ref().unwrap_or(&Json::Null),
         );
-        // A recorded manifest is only invalid if drift has made it so, and then it has nothing to
-        // compare.
+
+        // Find the removed fields that stay in the object. A recorded manifest is only invalid if
+        // drift has made it so, and then it has nothing to compare.
         let old = body(&self.prior.manifest, &self.claim.mark).unwrap_or_default();
         let new = body(&self.plan.planned.manifest, &self.claim.mark)?;
         let managers = self.takeover.managers_after(&answer, &self.update.manager);
@@ -165,6 +173,8 @@ impl<'a> Planner<'a> {
             .into_iter()
             .chain(leftovers::server_warning(&kept))
             .collect();
+
+        // An imported object needs no update if the manifest only spells it differently.
         let answer = stored(answer)?;
         if self.claim.migration == Migration::Pending
             && self.stand_ins.is_empty()
@@ -176,6 +186,7 @@ impl<'a> Planner<'a> {
             self.plan.planned = self.prior.clone();
             return Ok(());
         }
+
         for warning in warnings {
             self.warn(warning);
         }
@@ -209,8 +220,8 @@ impl<'a> Planner<'a> {
             && content(answer)? == content(&prior.object)?)
     }
 
-    /// Asks whether the fields that the takeover removes are immutable. In a built-in kind, a null
-    /// has the same effect as a removal.
+    /// Dry-runs the removal of the fields that the takeover removes, and returns the refusal if any
+    /// are immutable. In a built-in kind, a null has the same effect as a removal.
     fn immutable_removals(&self) -> Option<Status> {
         let mut probe = self.update.clone();
         let values = self
@@ -237,6 +248,8 @@ impl<'a> Planner<'a> {
             .and_then(|refusal| self.stand_ins.screen_refusal(refusal))
     }
 
+    /// Completes the plan after the server refused the dry run. Plans a replacement, leaves the
+    /// check to the apply if it removes the offending fields first, or fails.
     fn refused(&mut self, refusal: Status) -> Result<()> {
         if !self.is_about_old_fields(&refusal)? {
             return self.replace(&refusal);

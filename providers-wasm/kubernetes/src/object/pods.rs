@@ -1,7 +1,7 @@
 //! Why the Pods of a workload or a Job are not ready, as `kubectl describe` shows it.
 //!
-//! What a container has written, such as its termination message, is left out. It may contain secrets
-//! that this resource does not know.
+//! What a container has written, such as its termination message, is left out. It may contain
+//! secrets that this resource does not know.
 
 use std::collections::BTreeMap;
 
@@ -16,8 +16,8 @@ const NAMES_SHOWN: usize = 3;
 /// A longer message is left out. Cutting it could keep a secret in it from being redacted.
 const LONGEST_MESSAGE: usize = 1_000;
 
-/// A line for each reason, with the Pods that have it. There are none for what the user may not
-/// read.
+/// Explains why the Pods of `live` are not ready, with a line for each reason and its Pods.
+/// Anything that the user may not read is left out.
 pub fn reasons(live: &Json, with_events: bool, api: &Api) -> Vec<String> {
     let pods: Vec<_> = pods(live, api)
         .into_iter()
@@ -35,6 +35,8 @@ pub fn reasons(live: &Json, with_events: bool, api: &Api) -> Vec<String> {
             .filter(move |event| event["involvedObject"]["uid"] == uid);
         own.filter_map(explain).collect::<Vec<_>>()
     };
+
+    // Group the Pods by reason, in order of appearance. Statuses come before Events.
     let mut by_reason: Vec<(String, Vec<&str>)> = Vec::new();
     let mut positions = BTreeMap::new();
     let statuses = pods.iter().map(|pod| (pod, of_pod(pod)));
@@ -48,6 +50,7 @@ pub fn reasons(live: &Json, with_events: bool, api: &Api) -> Vec<String> {
             }
         }
     }
+
     // A quota or a policy keeps Pods from being created at all.
     let mut lines = Vec::new();
     lines.extend(explain(condition(live, "ReplicaFailure")));
@@ -85,6 +88,7 @@ fn has_pods(live: &Json) -> bool {
     ROLLED_OUT.contains(&kind) || ["Job", "Pod", "ReplicaSet"].contains(&kind)
 }
 
+/// The Pods that belong to `live`, or `live` itself if it is a Pod.
 fn pods(live: &Json, api: &Api) -> Vec<Json> {
     if live["kind"] == "Pod" {
         return vec![live.clone()];
@@ -115,6 +119,7 @@ fn pods(live: &Json, api: &Api) -> Vec<Json> {
     pods
 }
 
+/// The warning Events in the namespace of `live`, if its kind has Pods.
 fn warnings(live: &Json, api: &Api) -> Vec<Json> {
     if !has_pods(live) {
         return Vec::new();
@@ -122,6 +127,7 @@ fn warnings(live: &Json, api: &Api) -> Vec<Json> {
     in_namespace(live, "Event", "", "type=Warning", api)
 }
 
+/// Lists the objects of a core `kind` in the namespace of `live`. Empty if the request fails.
 fn in_namespace(live: &Json, kind: &str, labels: &str, fields: &str, api: &Api) -> Vec<Json> {
     let namespace = live["metadata"]["namespace"].as_str();
     api.kind("v1", kind)
@@ -141,6 +147,7 @@ fn explain(state: &Json) -> Option<String> {
     (!parts.is_empty()).then(|| parts.join(": "))
 }
 
+/// The reasons in a Pod's status why it is not ready.
 fn of_pod(pod: &Json) -> Vec<String> {
     let status = &pod["status"];
     let scheduled = condition(pod, "PodScheduled");
@@ -159,6 +166,7 @@ fn of_pod(pod: &Json) -> Vec<String> {
     reasons
 }
 
+/// Describes a container's status, if it shows a problem.
 fn of_container(status: &Json) -> Option<String> {
     let name = status["name"].as_str()?;
     let state = &status["state"];

@@ -37,6 +37,7 @@ pub fn asks_for_more(planned: &Object, prior: Option<&Object>) -> bool {
     allocated(&manifest).any(|wanted| allocated(&recorded).all(|held| held != wanted))
 }
 
+/// The node ports and cluster addresses that a Service names.
 fn allocated(service: &Json) -> impl Iterator<Item = &Json> {
     let spec = &service["spec"];
     let ports = spec["ports"].as_array().into_iter().flatten();

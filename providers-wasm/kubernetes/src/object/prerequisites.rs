@@ -48,6 +48,7 @@ pub fn once_present<T>(
     } else {
         PREREQUISITES
     });
+
     let mut attempts = 0;
     let mut awaited = None;
     let outcome = Wait::new(
@@ -62,6 +63,7 @@ pub fn once_present<T>(
             Ok(applied) => return Ok(Poll::Ready(applied)),
             Err(error) => error,
         };
+
         let obstacle = obstacle(object, &error, attempts)
             .ok_or_else(|| object.failure("apply", &error, api))?;
         if let Some(waited) = api
@@ -75,12 +77,15 @@ pub fn once_present<T>(
         awaited = Some(obstacle.needed);
         Ok(Poll::Pending(obstacle.state))
     });
+
+    // `awaited` is only set if the wait ended while something was still missing.
     if let Some(needed) = awaited {
         api.given_up.borrow_mut().insert(needed, limit);
     }
     outcome
 }
 
+/// The error for an object whose prerequisite an earlier object has already waited for in vain.
 fn given_up(
     object: &Object,
     Obstacle { needed, state }: &Obstacle,

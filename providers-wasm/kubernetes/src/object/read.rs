@@ -15,6 +15,8 @@ use crate::kind::is_built_in;
 use crate::manifest::{is_terminating, mark, stored, text};
 use crate::mark::{is_made_by, owner_of};
 
+/// Refreshes the records with as few requests as possible. Returns a result for each in the same
+/// order, which is `None` if the object counts as deleted.
 pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Object>>> {
     let Some(api) = recorded.first().map(|(_, context)| context.configuration) else {
         return Vec::new();
@@ -25,6 +27,7 @@ pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Ob
             .iter()
             .map(|(object, _)| object.field(&["apiVersion"])),
     );
+
     let targets: Vec<_> = recorded
         .iter()
         .map(|(object, _)| found(object.location(api)))
@@ -98,11 +101,13 @@ fn needs_whole(object: &Object, api: &Api) -> bool {
     !is_built_in(object.field(&["apiVersion"])) || object.detection(api).is_enabled
 }
 
-/// Updates a record. Returns `false` if the live object is not the recorded one.
+/// Updates a record from `live`, and writes any drift into its manifest. Returns `false` if the
+/// live object is not the recorded one, or now belongs to another project.
 fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) -> Result<bool> {
     if object.uid().is_none() {
         return recover(object, target, live, context);
     }
+
     let claim = Claim::load(context);
     let differs =
         |field| live["metadata"][field].as_str() != text(&object.object, &["metadata", field]);
@@ -111,6 +116,7 @@ fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) 
         // would still have the mark.
         return Ok(false);
     }
+
     let warn = |what: &str, detail: &str| {
         context.warn(Diagnostic::warning(format!("{} {what}", target.id), detail))
     };
@@ -135,6 +141,7 @@ fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) 
             "Two resources for one object undo each other's changes; remove this one.",
         );
     }
+
     if target.kind.api_version != object.field(&["apiVersion"]) {
         // Fields may have moved between versions, so they cannot be compared.
         warn(
@@ -165,6 +172,7 @@ fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) 
     Ok(true)
 }
 
+/// Adds the fields that other managers have added to the recorded manifest, as drift.
 fn show_additions(object: &mut Object, live: &Json, claim: &Claim, api: &Api) -> Result<()> {
     let all = managers(live);
     let detection = object.detection(api);
@@ -186,6 +194,7 @@ fn show_deletion(object: &mut Object) {
 }
 
 /// Completes the record of a create that lost its response, or was killed while it was waiting.
+/// Returns `false` if `live` is not this project's.
 fn recover(object: &mut Object, target: &Target, live: Json, context: &Context) -> Result<bool> {
     // Earlier releases used the bare field manager as the mark.
     if !is_made_by(&live, &context.configuration.owner)

@@ -155,6 +155,7 @@ pub fn with_advice(error: Error) -> Error {
     }
 }
 
+/// Warns that the new object lacks quota, a port or an address while the old object exists.
 pub fn allocation_warning(planned: &Object, refusal: &Status) -> Diagnostic {
     let detail = planned.redact(&format!(
         "{refusal}\nUnless deleting the old object frees that, the apply will leave you with \
@@ -166,6 +167,7 @@ pub fn allocation_warning(planned: &Object, refusal: &Status) -> Diagnostic {
     )
 }
 
+/// Checks whether the server would accept the manifest as a new object.
 fn try_copy(planned: &Object, api: &Api) -> Result<()> {
     let target = copy_target(planned, api)?;
     dry_run(planned, &target, api)
@@ -184,8 +186,8 @@ pub fn copy(planned: &Object, api: &Api) -> Result<Json> {
     }
 }
 
-/// The object's own name is still taken, so its copy gets another name that is valid under the same
-/// rules.
+/// The target for dry-running `planned` as a new object. The object's own name is still taken, so
+/// the copy gets another name that is valid under the same rules.
 fn copy_target(planned: &Object, api: &Api) -> Result<Target> {
     let mut target = planned.destination(api, planned.parsed_id())?;
     let stem: String = target.id.name.chars().take(40).collect();
@@ -218,6 +220,7 @@ pub fn is_about_service_allocation(error: &Error, planned: &Object) -> bool {
         && manifest::is_core(&planned.manifest, "Service")
 }
 
+/// A copy of a Service whose manifest asks for no particular port or address.
 fn unallocated(planned: &Object) -> Object {
     Object {
         manifest: without_allocated(&planned.manifest),

@@ -23,8 +23,9 @@ pub struct Scaling<'a> {
 }
 
 impl Scaling<'_> {
-    /// It is an error to lose claims or orphaned Pods because the manifest leaves out `replicas`.
-    /// Other losses get a warning.
+    /// Reports a change that loses claims, or that scales down because the manifest leaves out
+    /// `replicas`. The latter is an error if it loses claims or orphaned Pods. Everything else is a
+    /// warning.
     pub fn check(&self) -> Option<Diagnostic> {
         let id = self.id;
         let old = ordinals(self.before)?;
@@ -32,6 +33,7 @@ impl Scaling<'_> {
         let before = old.end - old.start;
         let after = new.end - new.start;
         let claims = self.lost_claims(old, &new);
+
         let is_implicit = after < before && part(self.manifest, &["spec", "replicas"]).is_null();
         if !is_implicit {
             let detail = format!(
@@ -44,6 +46,7 @@ impl Scaling<'_> {
                 detail,
             ));
         }
+
         let summary = format!(
             "{id} would go from {before} replicas to {after}, because its manifest does not set \
              spec.replicas"

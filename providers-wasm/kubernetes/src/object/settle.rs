@@ -31,6 +31,7 @@ pub fn run(
     let api = context.configuration;
     let mut last_seen = applied;
     let mut polls = 0;
+
     let waited =
         Wait::new(format!("{} on {}", target.id, api.server), object.timeout()).until(|| {
             polls += 1;
@@ -51,6 +52,8 @@ pub fn run(
                 outcome => Ok(outcome.map_err(|error| object.failure("wait for", &error, api))?),
             }
         });
+
+    // After a failure, add the reasons from the Pods and their Events.
     waited.map_err(|mut errors| {
         if let Some(error) = errors.0.first_mut() {
             for reason in pods::reasons(&last_seen, true, api) {
@@ -78,7 +81,7 @@ pub fn explain_repeated_wait(plan: &mut Plan<Object>, context: &Context) {
     }
 }
 
-/// Has the next apply wait for an object that an interrupted apply has left, unless it is ready.
+/// Makes the next apply wait again, unless `live` is ready. For records of an interrupted apply.
 pub fn note_if_unready(object: &Object, live: &Json, context: &Context) {
     if readiness(object, live).is_err() {
         Claim::amend(context, |claim| claim.must_wait = true);
@@ -113,6 +116,7 @@ pub fn awaited(object: &Object) -> Awaited {
     object.wait.known().cloned().unwrap_or_default()
 }
 
+/// Reads the object again, updates `last_seen`, and checks whether the wait is over.
 fn poll(
     object: &mut Object,
     target: &Target,
@@ -140,6 +144,8 @@ fn poll(
     }
 }
 
+/// Whether `live` satisfies the resource's `wait`. An object that is being deleted never becomes
+/// ready, unless it is a finished Job that removes itself.
 fn readiness(object: &Object, live: &Json) -> std::result::Result<(), NotReady> {
     match awaited(object).check(live) {
         Ok(()) if jobs::is_removing_itself(live) => Ok(()),
@@ -150,6 +156,7 @@ fn readiness(object: &Object, live: &Json) -> std::result::Result<(), NotReady> 
     }
 }
 
+/// Stores `live` in the record, and checks whether the wait is over.
 fn look(object: &mut Object, target: &Target, live: &Json) -> Result<Poll<()>> {
     let readiness = readiness(object, live);
     keep(object, target, live.clone())?;
@@ -162,7 +169,8 @@ fn look(object: &mut Object, target: &Target, live: &Json) -> Result<Poll<()>> {
     }
 }
 
-/// A Job can finish and be deleted between two polls. Its absence says nothing about how it ended.
+/// Ends the wait for a Job that was deleted between two polls. Its absence says nothing about how
+/// it ended, so this looks at its history.
 fn conclude_job(
     object: &mut Object,
     target: &Target,
@@ -176,7 +184,8 @@ fn conclude_job(
     accept_outcome(object, target, outcome, if_unknown, context)
 }
 
-/// Ends the wait for a Job that will not change any more.
+/// Ends the wait for a Job that will not change any more. Fails unless the Job has succeeded.
+/// `if_unknown` is the message if its outcome is not known.
 pub fn accept_outcome(
     object: &mut Object,
     target: &Target,
@@ -203,8 +212,8 @@ pub fn accept_outcome(
     Err(Error::Other(failure))
 }
 
-/// Drift is measured against the stored object. If the object drifted during the wait, only its
-/// status is stored, and the next read detects the rest.
+/// Stores `live` in the record. Drift is measured against the stored object, so if the object
+/// drifted during the wait, only its status is stored, and the next read detects the rest.
 fn keep(object: &mut Object, target: &Target, live: Json) -> Result<()> {
     if object.object.is_null() {
         object.object = stored(live)?;

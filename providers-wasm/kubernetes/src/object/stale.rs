@@ -6,8 +6,8 @@ use serde_json::Value as Json;
 use crate::fields::set::FieldSet;
 use crate::fields::step;
 
-/// The fields at or below one that the server refused, which have no owner and which a new object
-/// would not get.
+/// The fields at or below the path `refused` that have no owner and that a new object would not
+/// get. `copy` is the dry run of a new object, and `owned` has the fields of all managers.
 pub fn defaults(refused: &str, live: &Json, copy: &Json, owned: &FieldSet) -> FieldSet {
     // An index in the server's path refers to the merged list, so the whole list is searched. A
     // rule on the object itself has the path `<nil>`.
@@ -28,6 +28,7 @@ pub fn defaults(refused: &str, live: &Json, copy: &Json, owned: &FieldSet) -> Fi
     stale
 }
 
+/// Adds to `stale` the fields at or below `path` that `live` has, `copy` lacks and nobody owns.
 fn collect(
     path: &mut Vec<String>,
     live: &Json,

@@ -40,13 +40,14 @@ pub struct Takeover {
 }
 
 impl Takeover {
-    /// Whether it is worth reading the object to find out.
+    /// Whether an update may have fields to take over, so that the object has to be read.
     pub fn is_possible(planned: &Object, claim: &Claim, api: &Api) -> bool {
         claim.migration != Migration::Done || planned.detection(api).is_enabled
     }
 
-    /// Only fields in the recorded manifest are removed, because those are the ones that the plan
-    /// shows.
+    /// Decides which fields of `live` move to pravo's manager: those of the tools that installed an
+    /// imported object, and additions that count as drift. Only fields in the recorded manifest are
+    /// removed, because those are the ones that the plan shows.
     pub fn new(
         prior: &Object,
         planned: &Object,
@@ -65,6 +66,7 @@ impl Takeover {
                 )?,
             );
         }
+
         let all = managers(live);
         let applied = last_applied(live);
         let detection = planned.detection(update.api);
@@ -94,6 +96,7 @@ impl Takeover {
             }
             takeover.remaining.push(remaining);
         }
+
         takeover.removed = takeover.taken.within(&old).outside(new);
         Ok(takeover)
     }
@@ -172,6 +175,7 @@ impl Takeover {
             entry["fieldsV1"] = fields.to_json();
             entry
         };
+
         let mut own_entry = json!({"manager": update.manager, "operation": "Apply", "apiVersion": live["apiVersion"], "fieldsType": "FieldsV1"});
         let mut rewritten = Vec::new();
         for (at, (entry, manager)) in entries(live).iter().zip(&all).enumerate() {
@@ -191,8 +195,8 @@ impl Takeover {
     }
 }
 
-/// A saved plan replaces the secrets in an imported manifest with nulls. An import itself records
-/// no nulls.
+/// Replaces the nulls in `recorded` with the values from `installed`. A saved plan replaces the
+/// secrets in an imported manifest with nulls, and an import itself records no nulls.
 fn restore_withheld(recorded: &mut Json, installed: &Json) {
     match recorded {
         Json::Null => recorded.clone_from(installed),
@@ -207,8 +211,9 @@ fn restore_withheld(recorded: &mut Json, installed: &Json) {
     }
 }
 
-/// Does what the server does with the fields that an apply no longer has. A struct stays if anyone
-/// else owns something in it, but a list element only if they own the element itself.
+/// Removes the `removed` fields from `answer` as the server would, and puts the defaults from
+/// `copy` in their place. A struct stays if `body` has it or a `foreign` manager owns something in
+/// it. A list element stays if `body` has it or such a manager owns the element itself.
 fn prune(answer: &mut Json, removed: &FieldSet, foreign: &FieldSet, body: &Json, copy: &Json) {
     for (step, removed) in removed.children() {
         let foreign = foreign.child(step);

@@ -53,7 +53,7 @@ impl<'a> Update<'a> {
         }
     }
 
-    /// With a `uid`, the server refuses to touch another object of that name.
+    /// Ties the update to `uid`, so that the server refuses to touch another object of that name.
     pub fn only_for(mut self, uid: Option<&str>) -> Self {
         if let Some(uid) = uid {
             self.body["metadata"]["uid"] = uid.into();

@@ -30,6 +30,8 @@ pub fn smaller_claims(
     {
         return None;
     }
+
+    // The claims are listed at most once, and only if a template has grown.
     let mut listed = None;
     let mut names = Vec::new();
     for (template, new) in templates(manifest) {
@@ -49,12 +51,14 @@ pub fn smaller_claims(
                     .filter(|(name, size)| is_own(name) && *size < new);
                 names.extend(smaller.map(|(name, _)| name.clone()));
             }
+            // Without a list, assume that each of the old Pods has a claim.
             None => {
                 let ordinals = ordinals(before)?.take(CLAIMS_SHOWN + 1);
                 names.extend(ordinals.map(|ordinal| format!("{prefix}{ordinal}")));
             }
         }
     }
+
     names.truncate(CLAIMS_SHOWN + 1);
     if let Some(last) = names.get_mut(CLAIMS_SHOWN) {
         "more".clone_into(last);

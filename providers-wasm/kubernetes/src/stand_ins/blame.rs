@@ -1,5 +1,5 @@
 //! Separates what the server says about stand-ins from what it says about the known values. In
-//! doubt it blames a stand-in, because the apply checks the real values before it changes the object.
+//! doubt it blames a stand-in, because the apply checks the real values before it writes.
 
 use super::{StandIn, StandIns, names};
 use crate::error::Error;
@@ -25,6 +25,7 @@ const INDEPENDENT: [&str; 14] = [
 ];
 
 impl StandIn {
+    /// Whether the stand-in cannot make the validation of any other field fail.
     fn is_independent(&self) -> bool {
         let names = names(&self.path);
         names.first() == Some(&"metadata") || names.iter().any(|name| INDEPENDENT.contains(name))
@@ -40,7 +41,7 @@ impl StandIns {
         }
     }
 
-    /// The same for a refusal.
+    /// Like [`Self::screen`], for a refusal by the server.
     pub fn screen_refusal(&self, refusal: Status) -> Option<Status> {
         let is_about_contents = matches!(refusal.code, 400 | 403 | 413 | 422)
             && !refusal.is_write_denied()
@@ -86,6 +87,7 @@ impl StandIns {
             || !cause.is_self_contained() && !self.all.iter().all(StandIn::is_independent)
     }
 
+    /// Whether a field, in the server's notation, is strictly inside a stand-in.
     fn is_inside(&self, field: &str) -> bool {
         let path = field_path::resolve(&self.manifest, field);
         self.all
@@ -93,6 +95,7 @@ impl StandIns {
             .any(|one| one.path != path && one.path.contains(&path))
     }
 
+    /// The stand-ins that are at, inside or around a field in the server's notation.
     fn touched_by(&self, field: &str) -> Vec<&StandIn> {
         // A rule on the whole object has the path `<nil>`.
         let field = field.trim_start_matches("<nil>");

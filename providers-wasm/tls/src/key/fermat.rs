@@ -16,6 +16,7 @@ pub fn passes(number: &BigUint) -> bool {
     let length = (number.bits() + 3).div_ceil(WIDTH);
     let one = (BigUint::from(1_u32) << (WIDTH * length)) % number;
     let modulus = limbs(number, length);
+    // Newton's iteration doubles the correct bits each time, so five rounds cover a limb.
     let inverse = (0..5).fold(1_u64, |inverse, _| {
         inverse.wrapping_mul(2_u64.wrapping_sub(modulus[0].wrapping_mul(inverse)))
     });
@@ -32,6 +33,7 @@ pub fn passes(number: &BigUint) -> bool {
         == (one << 1) % number
 }
 
+/// Splits `number` into `length` limbs of [`WIDTH`] bits, the least significant first.
 fn limbs(number: &BigUint, length: usize) -> Vec<u64> {
     let mut bits = number.to_radix_le(2);
     bits.resize(length * WIDTH, 0);

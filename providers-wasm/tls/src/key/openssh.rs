@@ -37,6 +37,7 @@ pub fn write(key: &Key) -> Fallible<String> {
     let Some((name, public)) = public(key) else {
         return Ok(String::new());
     };
+
     let fields = match key {
         Key::Rsa(key) => {
             let ([p, q], Some(coefficient)) = (key.primes(), key.crt_coefficient()) else {
@@ -52,12 +53,15 @@ pub fn write(key: &Key) -> Fallible<String> {
         Key::Ecdsa { scalar, .. } => [public.clone(), integer(scalar)],
         Key::Ed25519(key) => [public.clone(), string(key.to_keypair_bytes())],
     };
+
     // The two check numbers only detect a wrong passphrase. Fixed values make state upgrades
     // deterministic.
     let check = vec![0; 8];
     let comment = string("");
     let mut private = [check, fields.concat(), comment].concat();
+    // The section is padded to a multiple of eight bytes with 1, 2, 3 and so on.
     private.extend((1..8).take(private.len().next_multiple_of(8) - private.len()));
+
     let unencrypted = ["none", "none", ""].map(string).concat();
     let count = 1_u32.to_be_bytes();
     Ok(to_pem(
@@ -93,6 +97,7 @@ pub fn read(text: &str) -> Fallible<Key> {
     }
 }
 
+/// Reads the key from the private section, which starts with two equal check numbers.
 fn read_private(mut section: Reader<'_>) -> Fallible<Key> {
     if section.number()? != section.number()? {
         return Err(DAMAGED.into());
@@ -119,6 +124,7 @@ fn read_private(mut section: Reader<'_>) -> Fallible<Key> {
     }
 }
 
+/// Encodes bytes as an SSH string, which starts with its length.
 fn string(bytes: impl AsRef<[u8]>) -> Vec<u8> {
     let bytes = bytes.as_ref();
     [&(bytes.len() as u32).to_be_bytes(), bytes].concat()
@@ -132,6 +138,7 @@ fn integer(bytes: &[u8]) -> Vec<u8> {
     }
 }
 
+/// A big-endian number without its leading zeros.
 fn magnitude(mut bytes: &[u8]) -> &[u8] {
     while let [0, rest @ ..] = bytes {
         bytes = rest;

@@ -23,7 +23,8 @@ pub fn generate(bits: usize) -> Fallible<RsaPrivateKey> {
     Ok(RsaPrivateKey::from_p_q(p, q, EXPONENT.into())?)
 }
 
-/// The two highest bits are set, so that a product of two has the full length.
+/// A random prime of `bits` bits, found by sieving with the primes in `small`. Its two highest bits
+/// are set, so that the product of two such primes has the full length.
 fn random_prime(bits: usize, small: &[usize]) -> BigUint {
     loop {
         let start = OsRng.gen_biguint(bits) | (BigUint::from(3_u32) << (bits - 2));

@@ -92,6 +92,7 @@ pub fn well_known(name: &Name) -> Fallible<Name> {
     build(PARTS.map(|(.., oid)| (oid, texts(name, oid))))
 }
 
+/// Builds a name with one set for each part that has values. Duplicate values are dropped.
 fn build(parts: impl IntoIterator<Item = (ObjectIdentifier, Vec<String>)>) -> Fallible<Name> {
     let mut sequence = Vec::new();
     for (oid, texts) in parts {
@@ -186,6 +187,7 @@ pub fn display(name: &Name) -> Fallible<String> {
     Ok(parts.join(","))
 }
 
+/// Escapes the special characters of RFC 2253 with backslashes.
 fn escape(text: &str) -> String {
     let is_special = |at, c| {
         ",+\"\\<>;".contains(c)

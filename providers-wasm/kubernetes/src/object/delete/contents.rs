@@ -42,6 +42,7 @@ pub fn check_other_projects(id: &Id, live: &Json, api: &Api) -> Result<()> {
     require_no_foreign(id, live, inventory.entries().iter(), api)
 }
 
+/// Adds to `losses` the objects that are deleted with the namespace `name`.
 pub fn of_namespace(name: &str, losses: &mut Losses, api: &Api) {
     let inventories = [api.inventory(&Scope::Namespace(name.to_owned()))];
     let [inventory] = &inventories;
@@ -67,6 +68,7 @@ pub fn of_namespace(name: &str, losses: &mut Losses, api: &Api) {
     losses.add_gaps(&inventory.gaps);
 }
 
+/// Lists the custom resources of a CustomResourceDefinition in all namespaces.
 fn objects_of(definition: &Json, api: &Api) -> Inventory {
     match defined_kind(definition) {
         Some(kind) => Inventory::of(&[kind], None, api),
@@ -77,6 +79,7 @@ fn objects_of(definition: &Json, api: &Api) -> Inventory {
     }
 }
 
+/// Adds to `losses` the custom resources that are deleted with their definition.
 pub fn of_definition(definition: &Json, losses: &mut Losses, api: &Api) {
     let inventory = objects_of(definition, api);
     losses.add(
@@ -95,8 +98,8 @@ pub fn of_definition(definition: &Json, losses: &mut Losses, api: &Api) {
     losses.add_gaps(&inventory.gaps);
 }
 
-/// Prefers the version in which objects are stored, because the others may need a conversion
-/// webhook.
+/// The kind that a CustomResourceDefinition serves, if any. Prefers the version in which objects
+/// are stored, because the others may need a conversion webhook.
 fn defined_kind(definition: &Json) -> Option<Kind> {
     let spec = &definition["spec"];
     let version = spec["versions"]
@@ -113,6 +116,7 @@ fn defined_kind(definition: &Json) -> Option<Kind> {
     })
 }
 
+/// Whether the cluster maintains this object by itself, so that its loss needs no warning.
 fn is_bookkeeping(Entry { id, .. }: &Entry, inventory: &Inventory) -> bool {
     match (id.group.as_str(), id.kind.as_str()) {
         ("coordination.k8s.io", "Lease") => true,

@@ -27,6 +27,7 @@ const ROUTINE: [(&str, &[&str]); 10] = [
     ("StatefulSet", &["ControllerRevision", "Pod"]),
 ];
 
+/// Whether everybody expects this object to be deleted with its owner, like the Pod of a Job.
 pub fn is_routine(entry: &Entry) -> bool {
     let is_expected = |owner: &str| {
         ROUTINE.iter().any(|(kind, dependents)| {
@@ -45,6 +46,8 @@ pub struct Cascade<'i> {
 }
 
 impl<'i> Cascade<'i> {
+    /// Follows owner references to find what the garbage collector deletes after the objects
+    /// `uids`.
     pub fn from(uids: impl IntoIterator<Item = &'i str>, inventories: &'i [Rc<Inventory>]) -> Self {
         let mut open: Vec<_> = uids.into_iter().collect();
         let mut cascade = Self {
@@ -67,10 +70,12 @@ impl<'i> Cascade<'i> {
         cascade
     }
 
+    /// Whether the object with this UID ends up deleted.
     pub fn takes(&self, uid: &str) -> bool {
         self.gone.contains(uid)
     }
 
+    /// The dependents that end up deleted.
     fn taken(&self) -> impl Iterator<Item = &'i Entry> {
         self.dependents
             .values()
@@ -79,8 +84,9 @@ impl<'i> Cascade<'i> {
     }
 }
 
-/// An object in a namespace can only own objects there. One without a namespace can own any, but
-/// listing the whole cluster is only worth it for a custom resource.
+/// The inventories in which the dependents of `id` can be. A namespaced object can only own objects
+/// in its namespace. A cluster-scoped object can own any, but listing the whole cluster is only
+/// worth it for a custom resource.
 pub fn inventories(id: &Id, api: &Api) -> Vec<Rc<Inventory>> {
     let scopes = match &id.namespace {
         Some(name) => vec![Scope::Namespace(name.clone())],
@@ -90,8 +96,8 @@ pub fn inventories(id: &Id, api: &Api) -> Vec<Rc<Inventory>> {
     scopes.iter().map(|scope| api.inventory(scope)).collect()
 }
 
-/// Adds the dependents that an operator may not expect to lose. `recorded_uid` serves if the
-/// object's own kind cannot be listed.
+/// Adds to `losses` the dependents of `id` that an operator may not expect to lose. `recorded_uid`
+/// is used if the object's own kind cannot be listed.
 pub fn of(id: &Id, recorded_uid: Option<&str>, losses: &mut Losses, api: &Api) {
     let inventories = inventories(id, api);
     let uid = inventories

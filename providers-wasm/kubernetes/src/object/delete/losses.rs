@@ -29,7 +29,7 @@ pub fn is_claim(id: &Id) -> bool {
 struct ByKind(BTreeMap<String, BTreeSet<String>>);
 
 impl ByKind {
-    /// Names in the namespace `home` are not qualified.
+    /// Adds the names of `entries`. Names in the namespace `home` are not qualified with it.
     fn add<'e>(&mut self, entries: impl Iterator<Item = &'e Entry>, home: Option<&str>) {
         for Id {
             kind,
@@ -97,6 +97,7 @@ pub fn require_none(foreign: &BTreeSet<String>, advice: &str) -> Result<()> {
     )))
 }
 
+/// Joins the first few names, and counts the rest.
 fn some_of(names: &BTreeSet<String>) -> String {
     let shown = names
         .iter()
@@ -142,6 +143,7 @@ impl Losses {
         }
     }
 
+    /// Adds objects that are certain to be deleted.
     pub fn add<'e>(&mut self, entries: impl Iterator<Item = &'e Entry>, api: &Api) {
         let entries = entries.inspect(|entry| {
             // Deleting a stale record of such an object would leave it alone, so it must match
@@ -160,10 +162,12 @@ impl Losses {
         self.certain.add(entries, home(&self.id));
     }
 
+    /// Adds dependents that are only deleted if their other owners are deleted too.
     pub fn add_shared<'e>(&mut self, entries: impl Iterator<Item = &'e Entry>) {
         self.shared.add(entries, home(&self.id));
     }
 
+    /// Adds contents that have this project's mark. If there are too many, claims take precedence.
     pub fn add_own<'e>(&mut self, entries: impl Iterator<Item = &'e Entry>) {
         self.own.extend(entries.map(|entry| entry.id.clone()));
         self.own.sort_by_key(|id| !is_claim(id));
@@ -176,8 +180,9 @@ impl Losses {
         }
     }
 
-    /// An object that was kept or forgotten still has the mark. Only the host can tell, and drops
-    /// the warning if the plan deletes the object.
+    /// The warning about a contained `object` with this project's mark. An object that was kept or
+    /// forgotten still has the mark. Only the host can tell, so it drops the warning if the plan
+    /// deletes the object.
     fn released(&self, object: &Id, advice: &str) -> Diagnostic {
         let detail = format!("This root created it, but no longer manages it.\n{advice}");
         Diagnostic::warning(
@@ -187,8 +192,8 @@ impl Losses {
         .at(path_of(&object.to_string()))
     }
 
-    /// The objects that the main warning counts. An imported one has no mark, so only the host can
-    /// tell which of them the project manages. It needs all of them or none.
+    /// A diagnostic for each object that the main warning counts, or none if they do not all fit.
+    /// An imported object has no mark, so only the host can tell which of them the project manages.
     pub fn items(&self) -> impl Iterator<Item = Diagnostic> {
         let all_fit = self.own.len() + self.items.len() <= MAX_OWN;
         let count = if all_fit { self.items.len() } else { 0 };
@@ -223,7 +228,7 @@ impl Losses {
         }
     }
 
-    /// The gaps of an inventory are the same for every object that it is consulted for.
+    /// Adds the gaps of `inventory`, unless they were already reported for another object.
     pub fn add_gaps_once(&mut self, inventory: &Inventory) {
         if !inventory.are_gaps_reported.replace(true) {
             self.add_gaps(&inventory.gaps);
@@ -244,11 +249,13 @@ impl Losses {
         self.foreign.clear();
     }
 
-    /// `verb` starts the summaries, and `advice` says how to avoid the loss.
+    /// The warnings about all losses. `verb` starts the summaries, and `advice` says how to avoid
+    /// the loss.
     pub fn warnings(&self, verb: &str, advice: &str) -> Vec<Diagnostic> {
         let id = &self.id;
         let mut warnings = Vec::new();
         warnings.extend(self.volume.clone());
+
         if !self.certain.0.is_empty() {
             let refusal = (!self.foreign.is_empty()).then(|| {
                 format!(
@@ -269,6 +276,7 @@ impl Losses {
                 .at_attribute("contains"),
             );
         }
+
         warnings.extend(self.own.iter().map(|object| self.released(object, advice)));
         if !self.shared.0.is_empty() {
             let detail = format!(
@@ -283,6 +291,7 @@ impl Losses {
                 detail,
             ));
         }
+
         if !self.gaps.is_empty() {
             let lines: Vec<_> = self
                 .gaps

@@ -25,6 +25,8 @@ use crate::object::{Context, Object, jobs, volumes};
 const KEEP: &str = "To leave it in the cluster with all of that, set keep: true.";
 const ORPHAN: &str = r#"To leave them in the cluster, set deletion: "Orphan"."#;
 
+/// Plans the deletion of `object` by warning about what is deleted with it. Fails if that includes
+/// a dependent that another project manages.
 pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     let api = context.configuration;
     let Some(id) = object.parsed_id() else {
@@ -33,6 +35,7 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     let is_namespace = contents::is_namespace(&id);
     let is_definition = contents::is_definition(&id);
     let mut losses = Losses::of(&id);
+
     if takes_dependents(&id, object) {
         if is_lost(&id, context) {
             context.warn(Diagnostic::warning(
@@ -43,6 +46,7 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
         }
         dependents::of(&id, object.uid(), &mut losses, api);
     }
+
     // Most objects take nothing with them, and need no request of their own.
     if losses.has_any() || is_namespace || is_definition || is_claim(&id) {
         match doomed(object, &id, context) {
@@ -57,17 +61,19 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
             }]),
         }
     }
+
     let advice = if is_namespace || is_definition || is_account(&id) {
         KEEP
     } else {
         ORPHAN
     };
-    // Containers are checked by the apply. An owner that has just come from another project may have
-    // brought its dependents along.
+    // Namespaces and definitions are checked by the apply. An owner that has just come from another
+    // project may have brought its dependents along.
     if !is_namespace && !is_definition && Claim::load(context).previous_mark.is_none() {
         require_none(&losses.foreign, advice)
             .map_err(|error| object.failure("delete", &error, api))?;
     }
+
     for warning in losses.warnings("Deleting", advice) {
         context.warn(warning);
     }
@@ -86,8 +92,9 @@ fn is_lost(id: &Id, context: &Context) -> bool {
         .is_some_and(|entry| Claim::load(context).is_lost(&entry.stub, &api.owner))
 }
 
-/// Reports what a replacement loses. That goes without saying for a deletion, and [`plan`] cannot
-/// tell the two apart. The plan for the new object can, because it has the claim on the old one.
+/// Warns about what each replacement among `plans` loses: Pods, replicas, and fields that others
+/// have set. For a plain deletion that goes without saying, and [`plan`] cannot tell the two apart.
+/// The plan for the new object can, because it has the claim on the old object.
 pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
     for (plan, context) in plans
         .iter_mut()
@@ -98,6 +105,7 @@ pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
         let Some(id) = Id::parse(&claim.id) else {
             continue;
         };
+
         let orphans = policy(new) == "Orphan";
         let is_namesake =
             new.field(&["kind"]) == id.kind && new.field(&["metadata", "name"]) == id.name;
@@ -111,11 +119,13 @@ pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
         let Ok(Some(live)) = doomed(new, &id, context) else {
             continue;
         };
+
         // A refusal during the apply would leave the project's own contents deleted.
         if let Err(error) = contents::check_other_projects(&id, &live, context.configuration) {
             plan.diagnostics
                 .push(new.failure("replace", &error, context.configuration));
         }
+
         let mut losses = Losses::of(&id);
         if let Some(uid) = live["metadata"]["uid"].as_str()
             && takes_pods
@@ -126,6 +136,7 @@ pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
         plan.diagnostics
             .0
             .extend(losses.warnings("Replacing", ORPHAN));
+
         if is_namesake {
             plan.diagnostics
                 .0
@@ -192,6 +203,7 @@ fn doomed(object: &Object, id: &Id, context: &Context) -> Result<Option<Json>> {
     )
 }
 
+/// Reads the object `id`, in `api_version` if the server has its kind there.
 fn read(id: &Id, api_version: &str, api: &Api) -> Result<Option<Json>> {
     let is_same_group = !api_version.is_empty() && group_of(api_version) == id.group;
     let kind = if is_same_group {

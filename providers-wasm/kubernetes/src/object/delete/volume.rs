@@ -7,6 +7,7 @@ use crate::api::Api;
 use crate::error::Result;
 use crate::list::inventory::Gap;
 
+/// Adds to `losses` the volume that is bound to `claim`, if its data is deleted with the claim.
 pub fn of_claim(claim: &Json, losses: &mut Losses, api: &Api) {
     let Some(name) = claim["spec"]["volumeName"]
         .as_str()

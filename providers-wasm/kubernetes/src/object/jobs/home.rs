@@ -44,7 +44,7 @@ pub fn note(live: &Json, context: &Context) {
     }
 }
 
-/// Does that for a record that lacks it, or whose Job was restored from a backup.
+/// Calls [`note`] if the record has no home yet, or if its Job was restored from a backup.
 pub fn refresh(refreshed: &Object, earlier_uid: Option<&str>, context: &Context) {
     if let Some(job) = expiring_job(refreshed)
         && (Claim::load(context).home.is_none() || refreshed.uid() != earlier_uid)
@@ -53,8 +53,8 @@ pub fn refresh(refreshed: &Object, earlier_uid: Option<&str>, context: &Context)
     }
 }
 
-/// Whether the namespace of a Job that has deleted itself is gone or is another one. Without
-/// evidence it is not, and the record takes the present one as its home.
+/// Whether the namespace of a Job that has deleted itself is gone or was recreated. Without
+/// evidence for that, returns `false` and stores the present UIDs in place of any missing ones.
 pub fn is_lost(job: &Object, context: &Context) -> Result<bool> {
     let api = context.configuration;
     let Some(name) = job.parsed_id().and_then(|id| id.namespace) else {

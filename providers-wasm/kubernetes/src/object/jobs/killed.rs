@@ -32,6 +32,7 @@ pub fn note_earlier_jobs(plan: &Plan<Object>, context: &Context) {
     Claim::amend(context, |claim| claim.earlier_jobs = uids);
 }
 
+/// The UIDs of the Jobs that have had the planned name, from their Events and the live Job.
 fn earlier_uids(planned: &Object, api: &Api) -> Result<BTreeSet<String>> {
     let target = planned.location(api)?;
     let events = history::events_by_name(&target.id, api)?;
