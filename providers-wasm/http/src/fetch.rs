@@ -30,7 +30,7 @@ pub fn fetch(request: &Request, url: &Url, retry: &Retry) -> Result<Response> {
     let mut attempts = 0;
     loop {
         attempts += 1;
-        let error = match follow(request.clone(), url.clone()) {
+        let error = match follow_redirects(request.clone(), url.clone()) {
             Ok(response) => return Ok(response),
             Err(error) => error,
         };
@@ -42,7 +42,7 @@ pub fn fetch(request: &Request, url: &Url, retry: &Retry) -> Result<Response> {
 }
 
 /// Sends a request, and follows its redirects. A status that may be retried is an error.
-fn follow(mut request: Request, mut url: Url) -> http::Result<Response> {
+fn follow_redirects(mut request: Request, mut url: Url) -> http::Result<Response> {
     for _ in 0..MAX_REDIRECTS {
         let response = send(addressed(request.clone(), &url))?;
         let Some(location) = response.header("location").filter(|location| {

@@ -9,9 +9,9 @@ use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
 use crate::error::{Error, Result};
-use crate::fields::added::Detection;
-use crate::id::{Id, group_of};
-use crate::kind::{Discovered, Kind};
+use crate::fields::added::AddedFieldDetection;
+use crate::id::{ObjectId, group_of};
+use crate::kind::{DiscoveryCache, Kind};
 use crate::list::inventory::Inventories;
 use crate::refusal::Status;
 
@@ -26,10 +26,10 @@ pub struct Api {
     pub manager: String,
     /// The mark of new objects.
     pub owner: String,
-    pub detection: Detection,
+    pub detection: AddedFieldDetection,
     /// The Helm releases that an import has warned about.
     pub reported_releases: RefCell<BTreeSet<String>>,
-    pub discovered: Discovered,
+    pub discovered: DiscoveryCache,
     pub inventories: Inventories,
     /// The prerequisites that an apply has given up on, and how long it waited for each.
     pub given_up: RefCell<BTreeMap<String, Duration>>,
@@ -37,9 +37,9 @@ pub struct Api {
 
 /// An object in one version of its kind.
 #[derive(Clone, Debug)]
-pub struct Target {
+pub struct ObjectTarget {
     pub kind: Kind,
-    pub id: Id,
+    pub id: ObjectId,
 }
 
 impl Api {
@@ -49,9 +49,9 @@ impl Api {
             namespace,
             owner: manager.clone(),
             manager,
-            detection: Detection::default(),
+            detection: AddedFieldDetection::default(),
             reported_releases: RefCell::default(),
-            discovered: Discovered::default(),
+            discovered: DiscoveryCache::default(),
             inventories: Inventories::default(),
             given_up: RefCell::default(),
         }
@@ -59,12 +59,12 @@ impl Api {
 
     /// Addresses an object of `kind`. If the kind is namespaced, `namespace` defaults to the
     /// provider's; otherwise it is ignored.
-    pub fn target(&self, kind: Kind, namespace: Option<&str>, name: &str) -> Target {
+    pub fn target(&self, kind: Kind, namespace: Option<&str>, name: &str) -> ObjectTarget {
         let namespace = kind
             .namespaced
             .then(|| namespace.unwrap_or(&self.namespace).to_owned());
-        Target {
-            id: Id {
+        ObjectTarget {
+            id: ObjectId {
                 kind: kind.kind.clone(),
                 group: group_of(&kind.api_version).to_owned(),
                 namespace,
@@ -96,7 +96,7 @@ impl Api {
         )
     }
 
-    pub fn url(&self, target: &Target) -> String {
+    pub fn url(&self, target: &ObjectTarget) -> String {
         format!(
             "{}/{}",
             self.collection_url(&target.kind, target.id.namespace.as_deref()),
@@ -105,7 +105,7 @@ impl Api {
     }
 
     /// Reads an object. Returns `None` if it does not exist.
-    pub fn get(&self, target: &Target) -> Result<Option<Json>> {
+    pub fn get(&self, target: &ObjectTarget) -> Result<Option<Json>> {
         self.unless_gone(target, object(Request::get(self.url(target)).send()))
     }
 
@@ -119,9 +119,14 @@ impl Api {
     /// 404 for a missing route only counts if the kind is custom and the API server answers
     /// otherwise, because a misconfigured router in front of the server returns the same 404 for
     /// everything.
-    pub fn unless_gone(&self, target: &Target, outcome: Result<Json>) -> Result<Option<Json>> {
-        let is_reachable =
-            || answer::<Json>(Request::get(format!("{}/apis", self.server)).send()).is_ok();
+    pub fn unless_gone(
+        &self,
+        target: &ObjectTarget,
+        outcome: Result<Json>,
+    ) -> Result<Option<Json>> {
+        let is_reachable = || {
+            decode_response::<Json>(Request::get(format!("{}/apis", self.server)).send()).is_ok()
+        };
         match outcome {
             Err(Error::Status(status))
                 if status.message == NO_ROUTE
@@ -129,14 +134,14 @@ impl Api {
             {
                 Err(unexpected("a 404"))
             }
-            outcome => found(outcome),
+            outcome => if_found(outcome),
         }
     }
 
     /// Changes some metadata, provided that the object is still as `live` has it.
     pub fn merge_metadata(
         &self,
-        target: &Target,
+        target: &ObjectTarget,
         live: &Json,
         mut metadata: Json,
         manager: &str,
@@ -150,7 +155,7 @@ impl Api {
     }
 
     /// Builds a server-side apply of `body`. With `force`, it takes over conflicting fields.
-    pub fn patch(&self, target: &Target, body: &Json, manager: &str, force: bool) -> Request {
+    pub fn patch(&self, target: &ObjectTarget, body: &Json, manager: &str, force: bool) -> Request {
         let request = Request::patch(self.url(target))
             .query("fieldManager", manager)
             .query("force", force.to_string());
@@ -191,7 +196,7 @@ pub fn send_all(requests: Vec<Request>) -> impl Iterator<Item = http::Result<Res
 }
 
 /// Decodes a successful response as JSON, or returns the server's error.
-pub fn answer<T: DeserializeOwned>(outcome: http::Result<Response>) -> Result<T> {
+pub fn decode_response<T: DeserializeOwned>(outcome: http::Result<Response>) -> Result<T> {
     let response = outcome?;
     if let Some(status) = refusal(&response) {
         return Err(Error::Status(status));
@@ -225,7 +230,7 @@ pub fn refusal(response: &Response) -> Option<Status> {
 
 /// Decodes a response that must be a Kubernetes object.
 pub fn object(outcome: http::Result<Response>) -> Result<Json> {
-    let object = answer::<Json>(outcome)?;
+    let object = decode_response::<Json>(outcome)?;
     if !object["metadata"].is_object() {
         return Err(unexpected("JSON"));
     }
@@ -241,7 +246,7 @@ pub fn unexpected(what: &str) -> Error {
 }
 
 /// Turns "not found" into `None`.
-pub fn found<T>(outcome: Result<T>) -> Result<Option<T>> {
+pub fn if_found<T>(outcome: Result<T>) -> Result<Option<T>> {
     match outcome {
         Err(Error::NoKind(_) | Error::Status(Status { code: 404, .. })) => Ok(None),
         outcome => outcome.map(Some),

@@ -6,7 +6,7 @@ use pravo_sdk::{Attr, Context, DataSource, Problem, Result, Value, http};
 use crate::api::{self, Api};
 use crate::id::is_name;
 use crate::kind::Kind;
-use crate::manifest::stored;
+use crate::manifest::stored_form;
 use crate::secrets::{self, check_sensitive};
 
 fn check_name(name: &str) -> std::result::Result<(), Problem> {
@@ -23,7 +23,7 @@ fn check_name(name: &str) -> std::result::Result<(), Problem> {
 /// Reads one object from the cluster.
 #[derive(DataSource)]
 #[pravo(name = "kubernetes_object")]
-pub struct One {
+pub struct ObjectDataSource {
     /// The API version, such as `v1` or `apps/v1`.
     #[pravo(required)]
     api_version: String,
@@ -44,7 +44,7 @@ pub struct One {
     object: Value,
 }
 
-impl DataSource for One {
+impl DataSource for ObjectDataSource {
     type Configuration = Api;
 
     fn schema(schema: &mut ResourceSchema) {
@@ -53,7 +53,7 @@ impl DataSource for One {
 
     fn read(config: Self, context: &Context<'_, Api>) -> Result<Self> {
         let api = context.configuration;
-        api.discovered.forget_failures();
+        api.discovered.mark_outdated();
         let kind = api
             .kind(&config.api_version, &config.kind)
             .map_err(|error| {
@@ -64,7 +64,7 @@ impl DataSource for One {
                 )
             })?;
         let target = api.target(kind, config.namespace.as_deref(), &config.name);
-        let object = api::object(http::Request::get(api.url(&target)).send()).and_then(stored);
+        let object = api::object(http::Request::get(api.url(&target)).send()).and_then(stored_form);
         Ok(Self {
             object: object
                 .map_err(|error| error.describe("read", &target.id.to_string(), &api.server))?,
@@ -76,7 +76,7 @@ impl DataSource for One {
 /// Lists the objects of a kind.
 #[derive(DataSource)]
 #[pravo(name = "kubernetes_objects")]
-pub struct Many {
+pub struct ObjectListDataSource {
     /// The API version, such as `v1` or `apps/v1`.
     #[pravo(required)]
     api_version: String,
@@ -100,7 +100,7 @@ pub struct Many {
     objects: Value,
 }
 
-impl DataSource for Many {
+impl DataSource for ObjectListDataSource {
     type Configuration = Api;
 
     fn schema(schema: &mut ResourceSchema) {
@@ -109,7 +109,7 @@ impl DataSource for Many {
 
     fn read(config: Self, context: &Context<'_, Api>) -> Result<Self> {
         let api = context.configuration;
-        api.discovered.forget_failures();
+        api.discovered.mark_outdated();
         let namespace = Some(config.namespace.as_deref().unwrap_or(&api.namespace))
             .filter(|namespace| *namespace != "*");
         let labels = config.label_selector.as_deref().unwrap_or_default();
@@ -119,7 +119,7 @@ impl DataSource for Many {
             .and_then(|kind| {
                 api.list(&kind, namespace, labels, fields)?
                     .into_iter()
-                    .map(stored)
+                    .map(stored_form)
                     .collect()
             });
         Ok(Self {

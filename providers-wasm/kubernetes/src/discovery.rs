@@ -8,10 +8,10 @@ use std::time::Duration;
 use pravo_sdk::http::{self, Request, Response};
 use serde::Deserialize;
 
-use crate::api::{self, Api, answer, found, unexpected};
+use crate::api::{self, Api, decode_response, if_found, unexpected};
 use crate::error::{Error, Result};
 use crate::id::group_of;
-use crate::kind::{Kind, Served, is_built_in};
+use crate::kind::{Kind, ServedKinds, is_built_in};
 
 #[derive(Deserialize)]
 struct ResourceList {
@@ -43,7 +43,7 @@ struct Version {
 }
 
 /// Every kind whose objects can be listed and deleted, in its preferred version.
-pub struct Deletable {
+pub struct DeletableKinds {
     pub kinds: Vec<Kind>,
     /// The API versions that could not be queried.
     pub failures: Vec<(String, Error)>,
@@ -51,8 +51,8 @@ pub struct Deletable {
 
 /// Parses the discovery response for one API version. A 404 means that the version has no kinds.
 /// Subresources, whose names contain a slash, are not kinds.
-fn served(api_version: &str, outcome: http::Result<Response>) -> Result<Served> {
-    let resources = found(answer::<ResourceList>(outcome))?
+fn served(api_version: &str, outcome: http::Result<Response>) -> Result<ServedKinds> {
+    let resources = if_found(decode_response::<ResourceList>(outcome))?
         .and_then(|list| list.resources)
         .unwrap_or_default();
     let with_status: BTreeSet<_> = resources
@@ -60,7 +60,7 @@ fn served(api_version: &str, outcome: http::Result<Response>) -> Result<Served> 
         .filter_map(|resource| resource.kind.plural.strip_suffix("/status"))
         .collect();
 
-    let mut served = Served::default();
+    let mut served = ServedKinds::default();
     for Resource { kind, verbs } in resources
         .iter()
         .filter(|resource| !resource.kind.plural.contains('/'))
@@ -84,7 +84,7 @@ fn served(api_version: &str, outcome: http::Result<Response>) -> Result<Served> 
 impl Api {
     /// Looks up a kind in one API version, ignoring case.
     pub fn kind(&self, api_version: &str, kind: &str) -> Result<Kind> {
-        let find = |served: &Served| {
+        let find = |served: &ServedKinds| {
             served
                 .kinds
                 .iter()
@@ -99,8 +99,8 @@ impl Api {
     fn served(
         &self,
         api_version: &str,
-        suffices: impl FnOnce(&Served) -> bool,
-    ) -> Result<Rc<Served>> {
+        suffices: impl FnOnce(&ServedKinds) -> bool,
+    ) -> Result<Rc<ServedKinds>> {
         if let Some(cached) = self.discovered.get(api_version, suffices) {
             return cached;
         }
@@ -139,7 +139,7 @@ impl Api {
 
     /// Finds the kinds that can be listed and deleted. Queries every API version, even a cached
     /// one, and allows `timeout` for each request.
-    pub fn deletable_kinds(&self, timeout: Duration) -> Result<Deletable> {
+    pub fn deletable_kinds(&self, timeout: Duration) -> Result<DeletableKinds> {
         let versions = self.versions()?;
         self.query_all(versions.iter().map(String::as_str).collect(), Some(timeout));
 
@@ -159,16 +159,17 @@ impl Api {
                 Err(error) => failures.push((version.clone(), error)),
             }
         }
-        Ok(Deletable { kinds, failures })
+        Ok(DeletableKinds { kinds, failures })
     }
 
     /// All API versions, in the server's order of preference.
     fn versions(&self) -> Result<Vec<String>> {
         // Every API server has this path. A router without a route returns the same 404, which
         // would make all objects seem to be gone.
-        let GroupList { groups } =
-            found(answer(Request::get(format!("{}/apis", self.server)).send()))?
-                .ok_or_else(|| unexpected("a 404"))?;
+        let GroupList { groups } = if_found(decode_response(
+            Request::get(format!("{}/apis", self.server)).send(),
+        ))?
+        .ok_or_else(|| unexpected("a 404"))?;
         let versions = groups
             .into_iter()
             .flat_map(|group| group.versions)
@@ -201,7 +202,7 @@ impl Api {
     /// Looks up a kind in this version, or else in any other, because objects outlive the API
     /// version that created them.
     pub fn kind_in_any_version(&self, api_version: &str, kind: &str) -> Result<Kind> {
-        match found(self.kind(api_version, kind))? {
+        match if_found(self.kind(api_version, kind))? {
             Some(kind) => Ok(kind),
             None => self.search(Some(group_of(api_version)), kind),
         }

@@ -16,13 +16,13 @@ use crate::error::Result;
 use crate::fields::placeholders;
 use crate::fields::set::FieldSet;
 use crate::kind::Kind;
-use crate::manifest::{SERVER_ANNOTATIONS, SERVER_METADATA, is_core, stored};
+use crate::manifest::{SERVER_ANNOTATIONS, SERVER_METADATA, is_core, stored_form};
 
 /// The field sets of all managers at one path. They reveal how the server merges that field, so its
 /// schemas are not needed.
-struct Fields<'a>(Vec<&'a Json>);
+struct MergeHints<'a>(Vec<&'a Json>);
 
-impl<'a> Fields<'a> {
+impl<'a> MergeHints<'a> {
     fn entries(&self) -> impl Iterator<Item = (&'a String, &'a Json)> {
         self.0.iter().filter_map(|set| set.as_object()).flatten()
     }
@@ -71,7 +71,7 @@ pub fn observe(
         .pointer_mut("/metadata/managedFields")
         .map(Json::take)
         .unwrap_or_default();
-    let fields = Fields(
+    let fields = MergeHints(
         managers
             .as_array()
             .into_iter()
@@ -81,20 +81,20 @@ pub fn observe(
     );
 
     // A placeholder that somebody else has filled in is not drift, so both sides omit it.
-    let stored = stored(live)?;
+    let stored = stored_form(live)?;
     let old = &*without(old, &filled)?;
     let new = without(&stored, &filled)?;
 
-    let manifest = rewrite(manifest, |name, own| match name {
+    let manifest = map_fields(manifest, |name, own| match name {
         "apiVersion" => own.clone(),
         "status" if kind.has_status => own.clone(),
-        "metadata" => metadata(
+        "metadata" => metadata_with_drift(
             own,
             old.attribute(name),
             new.attribute(name),
             &fields.field(name),
         ),
-        "stringData" if is_core(manifest, "Secret") => part(
+        "stringData" if is_core(manifest, "Secret") => value_with_drift(
             own,
             &string_data(old),
             &string_data(&new),
@@ -115,11 +115,12 @@ fn without<'v>(object: &'v Value, fields: &FieldSet) -> Result<Cow<'v, Value>> {
     Ok(Cow::Owned(Value::from_json(&json)?))
 }
 
-/// Like [`part`], for `metadata`. Ignores the fields and annotations that the server maintains.
-fn metadata(own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
-    rewrite(own, |name, own| match name {
+/// Like [`value_with_drift`], for `metadata`. Ignores the fields and annotations that the server
+/// maintains.
+fn metadata_with_drift(own: &Value, old: &Value, new: &Value, fields: &MergeHints) -> Value {
+    map_fields(own, |name, own| match name {
         _ if own.is_null() || SERVER_METADATA.contains(&name) => own.clone(),
-        "annotations" => rewrite(own, |key, own| {
+        "annotations" => map_fields(own, |key, own| {
             if SERVER_ANNOTATIONS.contains(&key) {
                 own.clone()
             } else {
@@ -136,9 +137,10 @@ fn metadata(own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
     })
 }
 
-/// Applies [`part`] to the field `name` of `old` and `new`. `own` is already that field's value.
-fn field(name: &str, own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
-    part(
+/// Applies [`value_with_drift`] to the field `name` of `old` and `new`. `own` is already that
+/// field's value.
+fn field(name: &str, own: &Value, old: &Value, new: &Value, fields: &MergeHints) -> Value {
+    value_with_drift(
         own,
         old.attribute(name),
         new.attribute(name),
@@ -147,7 +149,7 @@ fn field(name: &str, own: &Value, old: &Value, new: &Value, fields: &Fields) -> 
 }
 
 /// Maps the fields of a struct, and drops those that become null.
-fn rewrite(own: &Value, change: impl Fn(&str, &Value) -> Value) -> Value {
+fn map_fields(own: &Value, change: impl Fn(&str, &Value) -> Value) -> Value {
     let changed = own
         .as_map()
         .into_iter()
@@ -162,25 +164,28 @@ fn rewrite(own: &Value, change: impl Fn(&str, &Value) -> Value) -> Value {
 
 /// Returns `own`, a part of the manifest, with the drift written into it. `old` and `new` are the
 /// same part of the recorded and the live object. Fields that `own` does not set are ignored.
-fn part(own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
+fn value_with_drift(own: &Value, old: &Value, new: &Value, fields: &MergeHints) -> Value {
     match (own, new) {
         _ if old == new || own.is_null() => own.clone(),
         // An empty struct that the server kept is significant, as in `emptyDir: {}`.
         (Value::Map(entries), Value::Null) if entries.is_empty() && own == old => Value::Null,
         (Value::List(elements), Value::Null) if elements.is_empty() => own.clone(),
         (Value::Map(_), Value::Map(_) | Value::Null) if !fields.is_atomic() => {
-            rewrite(own, |name, own| field(name, own, old, new, fields))
+            map_fields(own, |name, own| field(name, own, old, new, fields))
         }
-        (Value::List(own), Value::List(new)) => {
-            Value::List(list(own, old.as_list().unwrap_or_default(), new, fields))
-        }
+        (Value::List(own), Value::List(new)) => Value::List(list_with_drift(
+            own,
+            old.as_list().unwrap_or_default(),
+            new,
+            fields,
+        )),
         _ => new.clone(),
     }
 }
 
-/// Like [`part`], for the elements of a list. Elements that others add to a merged list are not
-/// drift. An atomic list is compared as a single value.
-fn list(own: &[Value], old: &[Value], new: &[Value], fields: &Fields) -> Vec<Value> {
+/// Like [`value_with_drift`], for the elements of a list. Elements that others add to a merged list
+/// are not drift. An atomic list is compared as a single value.
+fn list_with_drift(own: &[Value], old: &[Value], new: &[Value], fields: &MergeHints) -> Vec<Value> {
     let Some(keys) = fields.keys() else {
         return if fields.is_set() {
             own.iter()
@@ -212,7 +217,7 @@ fn list(own: &[Value], old: &[Value], new: &[Value], fields: &Fields) -> Vec<Val
         let Some(new_index) = new.iter().position(|new| fits(old_element, new)) else {
             continue;
         };
-        let element = part(own_element, old_element, &new[new_index], &element_fields);
+        let element = value_with_drift(own_element, old_element, &new[new_index], &element_fields);
         elements.push((
             Some(ElementPosition {
                 old_index,
@@ -242,7 +247,7 @@ struct ElementPosition {
 /// The `data` of a Secret, decoded as it would be written in `stringData`.
 fn string_data(secret: &Value) -> Value {
     let decode = |encoded: &Value| BASE64_STANDARD.decode(encoded.as_str()?).ok();
-    rewrite(secret.attribute("data"), |_, encoded| {
+    map_fields(secret.attribute("data"), |_, encoded| {
         decode(encoded).map_or(Value::Null, |bytes| {
             Value::string(String::from_utf8_lossy(&bytes))
         })

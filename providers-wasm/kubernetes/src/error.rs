@@ -5,8 +5,8 @@ use std::fmt;
 use pravo_sdk::diagnostics::FAILED_LOGIN;
 use pravo_sdk::{Diagnostic, DiagnosticExt, http};
 
-use crate::fields::conflict::{self, Conflict};
-use crate::id::Id;
+use crate::fields::conflict::{self, FieldConflict};
+use crate::id::ObjectId;
 use crate::refusal::Status;
 
 pub type Result<T> = std::result::Result<T, Error>;
@@ -20,9 +20,9 @@ pub enum Error {
     /// The server does not serve this kind.
     NoKind(String),
     /// The object exists, and this project did not create it.
-    Foreign(Id),
+    Foreign(ObjectId),
     /// Other managers own fields that an update would change.
-    Conflicts(Vec<Conflict>),
+    Conflicts(Vec<FieldConflict>),
     Other(String),
 }
 

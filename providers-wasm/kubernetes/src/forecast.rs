@@ -2,35 +2,38 @@
 
 use pravo_sdk::Value;
 
-use crate::manifest::{is_core, part, text};
+use crate::manifest::{is_core, text_at, value_at};
 
 /// The fields that the server allocates for a Service. A dry run returns placeholders for them.
-pub const ALLOCATED: [&str; 4] = ["clusterIP", "clusterIPs", "nodePort", "healthCheckNodePort"];
+pub const ALLOCATED_FIELDS: [&str; 4] =
+    ["clusterIP", "clusterIPs", "nodePort", "healthCheckNodePort"];
 
 /// The result of a dry run, with unknowns for the values that only the apply determines. `prior` is
 /// null for a new object.
 pub fn forecast(mut object: Value, manifest: &Value, prior: &Value) -> Value {
     if prior.is_null() {
         // A Job also has its UID in its labels and selector.
-        let uid = part(&object, &["metadata", "uid"]).clone();
+        let uid = value_at(&object, &["metadata", "uid"]).clone();
         forget_where(&mut object, &|_, value| !uid.is_null() && *value == uid);
         forget(&mut object, &["metadata", "creationTimestamp"]);
         if is_core(manifest, "Secret")
-            && text(manifest, &["type"]) == Some("kubernetes.io/service-account-token")
+            && text_at(manifest, &["type"]) == Some("kubernetes.io/service-account-token")
         {
             forget(&mut object, &["data"]);
         }
     }
     if is_core(manifest, "Service") {
         forget_where(&mut object, &|name, value| {
-            ALLOCATED.contains(&name) && !has(manifest, name, value) && !has(prior, name, value)
+            ALLOCATED_FIELDS.contains(&name)
+                && !has(manifest, name, value)
+                && !has(prior, name, value)
         });
     }
     forget(&mut object, &["metadata", "resourceVersion"]);
     // A custom resource has no status until its controller writes one. Every kind with a status
     // either has a generation or returns the status immediately.
     if !object.attribute("status").is_null()
-        || !part(&object, &["metadata", "generation"]).is_null()
+        || !value_at(&object, &["metadata", "generation"]).is_null()
     {
         forget(&mut object, &["status"]);
     }

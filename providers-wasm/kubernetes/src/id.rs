@@ -4,7 +4,7 @@ use std::fmt;
 
 /// `Kind[.group]/[namespace/]name`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Id {
+pub struct ObjectId {
     pub kind: String,
     /// Empty for the core group.
     pub group: String,
@@ -12,7 +12,7 @@ pub struct Id {
     pub name: String,
 }
 
-impl Id {
+impl ObjectId {
     pub fn parse(text: &str) -> Option<Self> {
         let parts: Vec<_> = text.split('/').collect();
         if !parts.iter().all(|part| is_name(part)) {
@@ -33,7 +33,7 @@ impl Id {
     }
 }
 
-impl fmt::Display for Id {
+impl fmt::Display for ObjectId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,

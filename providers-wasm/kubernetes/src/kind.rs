@@ -70,14 +70,14 @@ impl Kind {
 
 /// The kinds of one API version.
 #[derive(Default)]
-pub struct Served {
+pub struct ServedKinds {
     pub kinds: Vec<Kind>,
     /// Those that can be listed and deleted. The cluster's own controllers clean up only these.
     pub deletable: Vec<Kind>,
 }
 
-struct Cached {
-    served: Result<Rc<Served>>,
+struct CachedVersion {
+    served: Result<Rc<ServedKinds>>,
     /// Whether it is recent enough to say that a kind does not exist.
     is_fresh: bool,
 }
@@ -85,15 +85,15 @@ struct Cached {
 /// A cache of the API versions that were queried. Failures are cached too, so that the objects of
 /// one call share them.
 #[derive(Default)]
-pub struct Discovered(RefCell<BTreeMap<String, Cached>>);
+pub struct DiscoveryCache(RefCell<BTreeMap<String, CachedVersion>>);
 
-impl Discovered {
+impl DiscoveryCache {
     /// The cached response, unless it is old and lacks what the caller needs.
     pub fn get(
         &self,
         api_version: &str,
-        suffices: impl FnOnce(&Served) -> bool,
-    ) -> Option<Result<Rc<Served>>> {
+        suffices: impl FnOnce(&ServedKinds) -> bool,
+    ) -> Option<Result<Rc<ServedKinds>>> {
         let cache = self.0.borrow();
         cache
             .get(api_version)
@@ -101,11 +101,15 @@ impl Discovered {
             .map(|cached| cached.served.clone())
     }
 
-    pub fn insert(&self, api_version: &str, served: Result<Served>) -> Result<Rc<Served>> {
+    pub fn insert(
+        &self,
+        api_version: &str,
+        served: Result<ServedKinds>,
+    ) -> Result<Rc<ServedKinds>> {
         let served = served.map(Rc::new);
         self.0.borrow_mut().insert(
             api_version.to_owned(),
-            Cached {
+            CachedVersion {
                 served: served.clone(),
                 is_fresh: true,
             },
@@ -115,7 +119,7 @@ impl Discovered {
 
     /// Marks the cache as outdated, so that a failure or a missing kind is queried again. New kinds
     /// can appear while pravo runs, so every call and every poll starts with this.
-    pub fn forget_failures(&self) {
+    pub fn mark_outdated(&self) {
         self.0
             .borrow_mut()
             .values_mut()

@@ -57,7 +57,7 @@ use pravo_sdk::{
 };
 
 use api::Api;
-use fields::added::Detection;
+use fields::added::AddedFieldDetection;
 
 /// A Kubernetes cluster, selected by a kubeconfig context.
 #[derive(Configuration)]
@@ -96,7 +96,7 @@ fn configure(settings: Settings) -> Result<Api> {
         .or(cluster.namespace)
         .unwrap_or_else(|| "default".to_owned());
     let (manager, owner) = mark::for_project(host::project_id().as_deref(), settings.field_manager);
-    let detection = Detection {
+    let detection = AddedFieldDetection {
         is_enabled: settings.detect_added_fields.unwrap_or_default(),
         ignored_managers: settings.ignore_managers.unwrap_or_default(),
     };
@@ -111,8 +111,8 @@ fn configure(settings: Settings) -> Result<Api> {
 pub fn provider() -> Provider<impl Sized> {
     Provider::configured(env!("CARGO_PKG_VERSION"), configure)
         .resource::<object::Object>()
-        .data_source::<data::One>()
-        .data_source::<data::Many>()
+        .data_source::<data::ObjectDataSource>()
+        .data_source::<data::ObjectListDataSource>()
         .data_source::<data::Cluster>()
 }
 

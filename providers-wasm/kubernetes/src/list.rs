@@ -10,10 +10,10 @@ use serde::Deserialize;
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
 
-use crate::api::{self, Api, Target, answer};
+use crate::api::{self, Api, ObjectTarget, decode_response};
 use crate::error::{Error, Result};
 use crate::kind::Kind;
-use crate::manifest::{is_terminating, text};
+use crate::manifest::{is_terminating, text_at};
 
 const PAGE: usize = 500;
 const MAX_RESTARTS: usize = 3;
@@ -39,17 +39,17 @@ struct Continuation {
 /// An item of a list, of which only the name is parsed.
 #[derive(Deserialize)]
 struct Item {
-    metadata: Name,
+    metadata: ObjectName,
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord, Deserialize)]
-struct Name {
+struct ObjectName {
     namespace: Option<String>,
     name: String,
 }
 
-impl Name {
-    fn of(target: &Target) -> Self {
+impl ObjectName {
+    fn of(target: &ObjectTarget) -> Self {
         Self {
             namespace: target.id.namespace.clone(),
             name: target.id.name.clone(),
@@ -59,12 +59,12 @@ impl Name {
 
 /// How much of each object to ask for.
 #[derive(Clone, Copy)]
-enum Detail {
+enum ReadDetail {
     Whole,
     Metadata,
 }
 
-impl Detail {
+impl ReadDetail {
     fn get(self, url: String) -> Request {
         self.ask(url, "PartialObjectMetadata")
     }
@@ -87,7 +87,7 @@ impl Detail {
 }
 
 /// A list that is read page by page.
-struct Listing {
+struct PagedListing {
     request: Request,
     first_page: Option<http::Result<Response>>,
 }
@@ -97,7 +97,7 @@ struct Listed<T> {
     is_complete: bool,
 }
 
-impl Listing {
+impl PagedListing {
     /// Fetches the first page of each list concurrently.
     fn start_all(requests: Vec<Request>) -> impl Iterator<Item = Self> {
         let first_pages = http::send_all(
@@ -132,7 +132,7 @@ impl Listing {
                 Some(outcome) => outcome,
                 None => page(&self.request, limit, &token).send(),
             };
-            match answer::<Page>(outcome) {
+            match decode_response::<Page>(outcome) {
                 Ok(page) => {
                     for item in page.items.iter().flatten() {
                         items.extend(pick(item)?);
@@ -175,21 +175,21 @@ fn parse<'a, T: Deserialize<'a>>(item: &'a RawValue) -> Result<T> {
 
 /// Sets the `apiVersion` and `kind` of `object`. List items of built-in kinds lack them, and
 /// metadata on its own has those of `PartialObjectMetadata`.
-fn of_kind(mut object: Json, kind: &Kind) -> Json {
+fn with_kind(mut object: Json, kind: &Kind) -> Json {
     object["apiVersion"] = kind.api_version.as_str().into();
     object["kind"] = kind.kind.as_str().into();
     object
 }
 
-fn whole(item: &RawValue, kind: &Kind) -> Result<Json> {
-    Ok(of_kind(Json::Object(parse(item)?), kind))
+fn parse_object(item: &RawValue, kind: &Kind) -> Result<Json> {
+    Ok(with_kind(Json::Object(parse(item)?), kind))
 }
 
 /// Whether the metadata in `live` shows that the object is still as `recorded`. A pending deletion
 /// counts as a change, because the reason for it is outside the metadata.
 fn is_unchanged(live: &Json, recorded: &Value) -> bool {
     let is_same = |field| {
-        text(recorded, &["metadata", field])
+        text_at(recorded, &["metadata", field])
             .is_some_and(|recorded| live["metadata"][field] == recorded)
     };
     is_same("uid") && is_same("resourceVersion") && !is_terminating(live)
@@ -207,23 +207,26 @@ impl Api {
         let request = Request::get(self.collection_url(kind, namespace))
             .query("labelSelector", labels)
             .query("fieldSelector", fields);
-        Ok(Listing {
+        Ok(PagedListing {
             request,
             first_page: None,
         }
-        .collect(usize::MAX, |item| whole(item, kind).map(Some))?
+        .collect(usize::MAX, |item| parse_object(item, kind).map(Some))?
         .items)
     }
 
     /// Like [`Api::get_all`], but returns only the metadata of each object that has not changed
     /// since its recorded state, if there is one.
-    pub fn get_changed(&self, recorded: &[(&Target, Option<&Value>)]) -> Vec<Result<Option<Json>>> {
+    pub fn get_changed(
+        &self,
+        recorded: &[(&ObjectTarget, Option<&Value>)],
+    ) -> Vec<Result<Option<Json>>> {
         // The metadata settles the objects that are unchanged, gone or unreadable.
         let known: Vec<_> = recorded
             .iter()
             .filter_map(|(target, state)| state.map(|_| *target))
             .collect();
-        let mut metadata = self.read_all(&known, Detail::Metadata).into_iter();
+        let mut metadata = self.read_all(&known, ReadDetail::Metadata).into_iter();
         let mut conclude = |state| {
             metadata
                 .next()
@@ -249,19 +252,19 @@ impl Api {
     }
 
     /// Reads the objects of these targets, in order.
-    pub fn get_all(&self, targets: &[&Target]) -> Vec<Result<Option<Json>>> {
-        self.read_all(targets, Detail::Whole)
+    pub fn get_all(&self, targets: &[&ObjectTarget]) -> Vec<Result<Option<Json>>> {
+        self.read_all(targets, ReadDetail::Whole)
     }
 
     /// Reads `targets`, and returns a result for each in the same order. Uses list requests where
     /// enough targets share a kind. Any object that a list does not return is read individually, so
     /// only a 404 means that it is gone.
-    fn read_all(&self, targets: &[&Target], detail: Detail) -> Vec<Result<Option<Json>>> {
+    fn read_all(&self, targets: &[&ObjectTarget], detail: ReadDetail) -> Vec<Result<Option<Json>>> {
         let mut results = BTreeMap::new();
 
         // List per namespace first, then across namespaces for objects that are spread thinly.
         for by_namespace in [true, false] {
-            let mut groups: BTreeMap<_, BTreeMap<Name, usize>> = BTreeMap::new();
+            let mut groups: BTreeMap<_, BTreeMap<ObjectName, usize>> = BTreeMap::new();
             for (at, target) in targets.iter().enumerate() {
                 if results.contains_key(&at) || (by_namespace && !target.kind.namespaced) {
                     continue;
@@ -274,11 +277,11 @@ impl Api {
                 groups
                     .entry((&target.kind, namespace))
                     .or_default()
-                    .insert(Name::of(target), at);
+                    .insert(ObjectName::of(target), at);
             }
             groups.retain(|_, wanted| wanted.len() >= WORTH_A_LIST);
 
-            let listings = Listing::start_all(
+            let listings = PagedListing::start_all(
                 groups
                     .keys()
                     .map(|(kind, namespace)| detail.list(self.collection_url(kind, *namespace)))
@@ -289,7 +292,7 @@ impl Api {
                     let name = parse::<Item>(item)?.metadata;
                     Ok(wanted
                         .get(&name)
-                        .map(|at| (*at, whole(item, kind).map(Some))))
+                        .map(|at| (*at, parse_object(item, kind).map(Some))))
                 };
                 match listing.collect(PAGE.max(wanted.len() * ITEMS_PER_REQUEST), pick) {
                     Ok(listed) => results.extend(listed.items),
@@ -315,7 +318,7 @@ impl Api {
                 at,
                 self.unless_gone(
                     targets[at],
-                    api::object(outcome).map(|object| of_kind(object, &targets[at].kind)),
+                    api::object(outcome).map(|object| with_kind(object, &targets[at].kind)),
                 ),
             );
         }

@@ -33,7 +33,7 @@ pub const SERVER_ANNOTATIONS: [&str; 3] = [
 ];
 
 /// The fields that identify a manifest's object.
-pub const NAMING: [&[&str]; 4] = [
+pub const NAMING_FIELDS: [&[&str]; 4] = [
     &["apiVersion"],
     &["kind"],
     &["metadata", "name"],
@@ -41,7 +41,7 @@ pub const NAMING: [&[&str]; 4] = [
 ];
 
 /// The value at a path of fields. Anything below an unknown is unknown.
-pub fn part<'v>(value: &'v Value, fields: &[&str]) -> &'v Value {
+pub fn value_at<'v>(value: &'v Value, fields: &[&str]) -> &'v Value {
     fields.iter().fold(value, |value, field| {
         if value.is_unknown() {
             value
@@ -52,8 +52,10 @@ pub fn part<'v>(value: &'v Value, fields: &[&str]) -> &'v Value {
 }
 
 /// The string at a path of fields, unless it is empty or not a known string.
-pub fn text<'v>(value: &'v Value, fields: &[&str]) -> Option<&'v str> {
-    part(value, fields).as_str().filter(|text| !text.is_empty())
+pub fn text_at<'v>(value: &'v Value, fields: &[&str]) -> Option<&'v str> {
+    value_at(value, fields)
+        .as_str()
+        .filter(|text| !text.is_empty())
 }
 
 /// The path of a field below the attribute `manifest`.
@@ -67,20 +69,20 @@ pub fn path(fields: &[&str]) -> Path {
 
 /// Whether the manifest has this `kind` of the core API group.
 pub fn is_core(manifest: &Value, kind: &str) -> bool {
-    text(manifest, &["apiVersion"]) == Some("v1") && text(manifest, &["kind"]) == Some(kind)
+    text_at(manifest, &["apiVersion"]) == Some("v1") && text_at(manifest, &["kind"]) == Some(kind)
 }
 
 /// The ID pattern of the objects in a namespace, or of the objects of a CustomResourceDefinition's
 /// kind.
 pub fn contents(object: &Value) -> Option<String> {
     match (
-        group_of(text(object, &["apiVersion"])?),
-        text(object, &["kind"])?,
+        group_of(text_at(object, &["apiVersion"])?),
+        text_at(object, &["kind"])?,
     ) {
-        ("", "Namespace") => Some(format!("*/{}/*", text(object, &["metadata", "name"])?)),
+        ("", "Namespace") => Some(format!("*/{}/*", text_at(object, &["metadata", "name"])?)),
         ("apiextensions.k8s.io", "CustomResourceDefinition") => Some(all_of_kind(
-            text(object, &["spec", "names", "kind"])?,
-            text(object, &["spec", "group"])?,
+            text_at(object, &["spec", "names", "kind"])?,
+            text_at(object, &["spec", "group"])?,
         )),
         _ => None,
     }
@@ -100,7 +102,7 @@ pub fn is_terminating(live: &Json) -> bool {
 }
 
 /// An object as pravo displays and stores it, without the bookkeeping fields of applies.
-pub fn stored(mut live: Json) -> Result<Value> {
+pub fn stored_form(mut live: Json) -> Result<Value> {
     if let Some(metadata) = live.get_mut("metadata") {
         remove(metadata, "managedFields");
         if let Some(Json::Object(mut annotations)) = remove(metadata, "annotations") {

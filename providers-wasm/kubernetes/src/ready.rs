@@ -8,11 +8,11 @@ use serde_json::Value as Json;
 
 use crate::secrets::check_paths;
 
-pub const ROLLED_OUT: [&str; 3] = ["Deployment", "StatefulSet", "DaemonSet"];
+pub const KINDS_WITH_ROLLOUT: [&str; 3] = ["Deployment", "StatefulSet", "DaemonSet"];
 
 /// What the apply waits for. All conditions must hold.
 #[derive(Clone, Default, PartialEq, Nested)]
-pub struct Awaited {
+pub struct WaitConditions {
     /// A status condition, such as `Ready` or `Ready=False`.
     #[pravo(optional)]
     pub condition: Attr<String>,
@@ -42,7 +42,7 @@ fn require(holds: bool, state: impl FnOnce() -> String) -> Readiness {
     }
 }
 
-impl Awaited {
+impl WaitConditions {
     /// Checks whether `object` satisfies all conditions, and says why if it does not.
     pub fn check(&self, object: &Json) -> Readiness {
         let readiness = self.compare(object);
@@ -56,13 +56,13 @@ impl Awaited {
     fn compare(&self, object: &Json) -> Readiness {
         if object["kind"] == "CustomResourceDefinition" {
             fail_on(object, "NamesAccepted", "status", "False")?;
-            has_condition(object, "Established")?;
+            require_condition(object, "Established")?;
         }
         if let Some(wanted) = self.condition.known() {
             if object["kind"] == "Job" && is_completion(wanted) {
                 fail_on(object, "Failed", "status", "True")?;
             }
-            has_condition(object, wanted)?;
+            require_condition(object, wanted)?;
         }
         if self.rollout == Attr::from(true) {
             rollout(object)?;
@@ -71,7 +71,7 @@ impl Awaited {
             .known()
             .into_iter()
             .flatten()
-            .try_for_each(|(path, wanted)| has_field(object, path, wanted))
+            .try_for_each(|(path, wanted)| require_field(object, path, wanted))
     }
 
     /// Whether all that is awaited is the condition `Complete`.
@@ -136,7 +136,7 @@ fn fail_on(object: &Json, name: &str, field: &str, value: &str) -> Readiness {
 
 /// Requires that the `observed` generation, if any, is the object's. A status for an earlier
 /// generation says nothing about this change.
-fn is_current(object: &Json, observed: Option<i64>) -> Readiness {
+fn require_current(object: &Json, observed: Option<i64>) -> Readiness {
     require(
         observed.is_none() || observed >= object["metadata"]["generation"].as_i64(),
         || "its controller has not seen the change".to_owned(),
@@ -144,11 +144,11 @@ fn is_current(object: &Json, observed: Option<i64>) -> Readiness {
 }
 
 /// Requires the status condition `wanted`, which is `NAME` or `NAME=STATUS`.
-fn has_condition(object: &Json, wanted: &str) -> Readiness {
+fn require_condition(object: &Json, wanted: &str) -> Readiness {
     let (name, status) = wanted.split_once('=').unwrap_or((wanted, "True"));
     let found = condition(object, name);
     require(!found.is_null(), || format!("it has no condition {name}"))?;
-    is_current(
+    require_current(
         object,
         found["observedGeneration"]
             .as_i64()
@@ -160,7 +160,7 @@ fn has_condition(object: &Json, wanted: &str) -> Readiness {
 }
 
 /// Requires that some value at `path` is `wanted`. `*` matches any value that is set.
-fn has_field(object: &Json, path: &str, wanted: &str) -> Readiness {
+fn require_field(object: &Json, path: &str, wanted: &str) -> Readiness {
     let steps = pattern_steps(path).unwrap_or_default();
     let found = steps.iter().fold(vec![object], |values, step| {
         values
@@ -212,7 +212,7 @@ fn rollout(object: &Json) -> Readiness {
             "the update strategy OnDelete has no rollout".to_owned(),
         ));
     }
-    is_current(object, Some(count("observedGeneration")))?;
+    require_current(object, Some(count("observedGeneration")))?;
 
     match object["kind"].as_str() {
         Some("DaemonSet") => {

@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::Deserialize;
 
-use crate::fields::conflict::Conflict;
+use crate::fields::conflict::FieldConflict;
 
 /// `meta/v1.Status`.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -33,12 +33,12 @@ pub struct Cause {
 }
 
 /// A field that a kind does not have, or that has the wrong type.
-pub struct Misfit<'s> {
+pub struct SchemaMismatch<'s> {
     pub field: &'s str,
     problem: &'s str,
 }
 
-impl Misfit<'_> {
+impl SchemaMismatch<'_> {
     pub fn is_undeclared(&self) -> bool {
         self.problem.starts_with("field not declared")
     }
@@ -115,7 +115,7 @@ impl Cause {
     }
 
     /// Parses `conflict with "MANAGER"[ with subresource "NAME"][ using VERSION[ at TIME]]`.
-    fn conflict(&self) -> Conflict {
+    fn conflict(&self) -> FieldConflict {
         let party = self.message.trim_start_matches("conflict with ");
         let (manager, rest) = quoted(party).unwrap_or((party.to_owned(), ""));
         let (subresource, rest) = rest
@@ -126,7 +126,7 @@ impl Cause {
             .strip_prefix(" using ")
             .and_then(|rest| rest.split(' ').next())
             .map(str::to_owned);
-        Conflict {
+        FieldConflict {
             manager,
             subresource,
             using,
@@ -185,8 +185,11 @@ impl Status {
 
     /// The first field that the refusal is about, in the server's notation.
     pub fn field(&self) -> Option<&str> {
-        if self.is_misshapen() {
-            return self.misfits().next().map(|misfit| misfit.field);
+        if self.is_schema_mismatch() {
+            return self
+                .schema_mismatches()
+                .next()
+                .map(|mismatch| mismatch.field);
         }
         self.details
             .causes
@@ -197,14 +200,16 @@ impl Status {
 
     /// Parses `failed to create typed patch object (…): .spec.replica: field not declared in
     /// schema`, or `…): errors:` and a line for each.
-    pub fn misfits(&self) -> impl Iterator<Item = Misfit<'_>> {
+    pub fn schema_mismatches(&self) -> impl Iterator<Item = SchemaMismatch<'_>> {
         let errors = match self.message.split_once("): ") {
-            Some((_, errors)) if self.is_misshapen() => errors,
+            Some((_, errors)) if self.is_schema_mismatch() => errors,
             _ => "",
         };
         errors.lines().filter_map(|line| {
             let (field, problem) = line.trim_start().split_once(": ")?;
-            field.starts_with('.').then_some(Misfit { field, problem })
+            field
+                .starts_with('.')
+                .then_some(SchemaMismatch { field, problem })
         })
     }
 
@@ -214,11 +219,11 @@ impl Status {
     }
 
     /// The refusal with only some of its misfits, unless there are none.
-    pub fn with_misfits(&self, wanted: impl Fn(&Misfit) -> bool) -> Option<Self> {
+    pub fn with_schema_mismatches(&self, wanted: impl Fn(&SchemaMismatch) -> bool) -> Option<Self> {
         let lines: Vec<_> = self
-            .misfits()
+            .schema_mismatches()
             .filter(wanted)
-            .map(|Misfit { field, problem }| format!("{field}: {problem}"))
+            .map(|SchemaMismatch { field, problem }| format!("{field}: {problem}"))
             .collect();
         let (start, _) = self.message.split_once("): ")?;
         (!lines.is_empty()).then(|| Self {
@@ -248,7 +253,7 @@ impl Status {
                 .any(|words| self.message.contains(words))
     }
 
-    pub fn conflicts(&self) -> Vec<Conflict> {
+    pub fn conflicts(&self) -> Vec<FieldConflict> {
         self.details
             .causes
             .iter()
@@ -279,12 +284,12 @@ impl Status {
 
     /// Whether the manifest does not fit the schema of its kind.
     pub fn is_about_schema(&self) -> bool {
-        self.is_misshapen() || self.has_only(|cause| !cause.reason.is_empty())
+        self.is_schema_mismatch() || self.has_only(|cause| !cause.reason.is_empty())
     }
 
     /// Whether the manifest has an unknown field or a wrong type. The server reports those with
     /// status 500.
-    pub fn is_misshapen(&self) -> bool {
+    pub fn is_schema_mismatch(&self) -> bool {
         self.code == 500
             && [
                 "failed to create typed patch object",
@@ -300,7 +305,7 @@ impl Status {
 
     /// Whether the same request may succeed later.
     pub fn is_transient(&self) -> bool {
-        matches!(self.code, 429 | 500..) && !self.is_misshapen()
+        matches!(self.code, 429 | 500..) && !self.is_schema_mismatch()
     }
 
     /// Whether the copy of an object was refused only for its name.
@@ -325,7 +330,7 @@ impl Status {
             _ if self.is_webhook_down() => {
                 "If this change repairs the webhook, apply that part first with --target."
             }
-            _ if self.is_misshapen() => {
+            _ if self.is_schema_mismatch() => {
                 "The manifest does not fit its kind; kubectl explain lists the fields and their \
                  types."
             }

@@ -74,13 +74,16 @@ impl StandIns {
     /// the list around it is left out. Returns whether anything has changed.
     pub fn correct(&mut self, refusal: &Status) -> bool {
         let mut changes = Vec::new();
-        for misfit in refusal.misfits().filter(|misfit| !misfit.is_undeclared()) {
-            let (path, rest) = field_path::split(&self.manifest, misfit.field);
+        for mismatch in refusal
+            .schema_mismatches()
+            .filter(|mismatch| !mismatch.is_undeclared())
+        {
+            let (path, rest) = field_path::split(&self.manifest, mismatch.field);
             let Some(stand_in) = self.all.iter().find(|one| path.contains(&one.path)) else {
                 continue;
             };
             let number = stand_in.invented.unwrap_or(FIRST_NUMBER);
-            let value = match misfit.expected() {
+            let value = match mismatch.expected() {
                 _ if !rest.is_empty() => continue,
                 // The known value around it has the wrong type.
                 Some(_) if stand_in.path != path => continue,
@@ -93,7 +96,8 @@ impl StandIns {
 
         let mut has_changed = false;
         for (path, value, number) in changes {
-            if let Some(old) = at(&mut self.manifest, &path).filter(|old| **old != value) {
+            if let Some(old) = value_at_mut(&mut self.manifest, &path).filter(|old| **old != value)
+            {
                 *old = value;
                 has_changed = true;
                 self.all.retain(|one| !path.contains(&one.path));
@@ -149,7 +153,7 @@ fn counterpart<'v>(current: &'v Value, elements: &[Value], index: usize) -> &'v 
     found.unwrap_or(&Value::Null)
 }
 
-fn at<'v>(value: &'v mut Value, path: &Path) -> Option<&'v mut Value> {
+fn value_at_mut<'v>(value: &'v mut Value, path: &Path) -> Option<&'v mut Value> {
     path.steps()
         .iter()
         .try_fold(value, |value, step| match (value, step) {

@@ -9,7 +9,7 @@ use serde_json::{Value as Json, json};
 use crate::api::Api;
 use crate::error::Result;
 use crate::kind::Kind;
-use crate::ready::{Awaited, NotReady};
+use crate::ready::{NotReady, WaitConditions};
 use crate::refusal::Status;
 
 const SERVER: &str = "https://cluster.example";
@@ -134,7 +134,7 @@ fn a_create_whose_answer_was_lost_finds_its_object() {
     )
     .unwrap();
     assert_eq!(
-        crate::manifest::text(&made, &["object", "metadata", "uid"]),
+        crate::manifest::text_at(&made, &["object", "metadata", "uid"]),
         Some("first")
     );
 }
@@ -200,7 +200,7 @@ fn only_immutable_fields_lead_to_a_replacement() {
 fn waits_end_when_the_current_generation_is_ready() {
     let state = |wait: &Json, kind: &str, status: Json| {
         let object = json!({"kind": kind, "metadata": {"generation": 2}, "spec": {"replicas": 2}, "status": status});
-        match Awaited::from_json(wait).unwrap().check(&object) {
+        match WaitConditions::from_json(wait).unwrap().check(&object) {
             Ok(()) => "ready".to_owned(),
             Err(NotReady::Pending(state)) => state,
             Err(NotReady::Failed(_)) => "failed".to_owned(),

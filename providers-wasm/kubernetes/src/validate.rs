@@ -4,7 +4,7 @@
 use pravo_sdk::{Diagnostic, DiagnosticExt, Value};
 
 use crate::id::{is_api_version, is_name};
-use crate::manifest::{NAMING, is_core, part, path, text};
+use crate::manifest::{NAMING_FIELDS, is_core, path, text_at, value_at};
 
 type Checked = Result<(), Diagnostic>;
 
@@ -19,14 +19,14 @@ const FIELDS_OF_A_SECRET: [&str; 7] = [
 ];
 
 pub fn validate(manifest: &Value) -> Checked {
-    is_one_object(manifest)?;
-    NAMING
+    require_one_object(manifest)?;
+    NAMING_FIELDS
         .iter()
-        .try_for_each(|fields| has_name(manifest, fields))?;
-    has_strings(manifest, &["metadata", "annotations"])?;
-    has_strings(manifest, &["metadata", "labels"])?;
+        .try_for_each(|fields| require_name(manifest, fields))?;
+    require_strings(manifest, &["metadata", "annotations"])?;
+    require_strings(manifest, &["metadata", "labels"])?;
     if is_core(manifest, "Secret") {
-        is_secret(manifest)
+        require_valid_secret(manifest)
     } else {
         Ok(())
     }
@@ -36,9 +36,9 @@ fn refuse(fields: &[&str], summary: &str, detail: &str) -> Checked {
     Err(Diagnostic::error(summary, detail).at(path(fields)))
 }
 
-fn is_one_object(manifest: &Value) -> Checked {
-    let is_list = text(manifest, &["kind"]).is_some_and(|kind| kind.ends_with("List"))
-        && part(manifest, &["metadata", "name"]).is_null();
+fn require_one_object(manifest: &Value) -> Checked {
+    let is_list = text_at(manifest, &["kind"]).is_some_and(|kind| kind.ends_with("List"))
+        && value_at(manifest, &["metadata", "name"]).is_null();
     let advice = match manifest {
         Value::Map(_) if is_list => {
             "Give each of its items a resource: for item in list.items {…}."
@@ -51,15 +51,15 @@ fn is_one_object(manifest: &Value) -> Checked {
 }
 
 /// Requires a valid value in one of the fields that identify the object.
-fn has_name(manifest: &Value, fields: &[&str]) -> Checked {
+fn require_name(manifest: &Value, fields: &[&str]) -> Checked {
     let name = fields.join(".");
-    match (name.as_str(), part(manifest, fields)) {
+    match (name.as_str(), value_at(manifest, fields)) {
         ("metadata.namespace", Value::Null) | (_, Value::Unknown) => Ok(()),
         ("metadata.namespace", Value::String(text)) if text.is_empty() => Ok(()),
         ("apiVersion", Value::String(text)) if is_api_version(text) => Ok(()),
         (_, Value::String(text)) if is_name(text) => Ok(()),
         ("metadata.name", Value::Null)
-            if !part(manifest, &["metadata", "generateName"]).is_null() =>
+            if !value_at(manifest, &["metadata", "generateName"]).is_null() =>
         {
             refuse(
                 &["metadata", "generateName"],
@@ -82,8 +82,8 @@ fn has_name(manifest: &Value, fields: &[&str]) -> Checked {
 }
 
 /// Requires that the field is absent, unknown or a struct of strings.
-fn has_strings(manifest: &Value, fields: &[&str]) -> Checked {
-    match part(manifest, fields) {
+fn require_strings(manifest: &Value, fields: &[&str]) -> Checked {
+    match value_at(manifest, fields) {
         Value::Null | Value::Unknown => Ok(()),
         Value::Map(entries)
             if entries
@@ -105,7 +105,7 @@ fn has_strings(manifest: &Value, fields: &[&str]) -> Checked {
 
 /// Requires that a Secret has only its known fields, and strings as values. The server would quote
 /// a value of the wrong type, and a plan without a dry run would show a misspelled field.
-fn is_secret(manifest: &Value) -> Checked {
+fn require_valid_secret(manifest: &Value) -> Checked {
     match manifest
         .as_map()
         .into_iter()
@@ -118,8 +118,7 @@ fn is_secret(manifest: &Value) -> Checked {
             &format!("A Secret has no field {field}"),
             "Its values go into stringData, or as base64 into data.",
         ),
-        None => {
-            has_strings(manifest, &["data"]).and_then(|()| has_strings(manifest, &["stringData"]))
-        }
+        None => require_strings(manifest, &["data"])
+            .and_then(|()| require_strings(manifest, &["stringData"])),
     }
 }

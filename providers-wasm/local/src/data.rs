@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use pravo_sdk::{Attr, Context, DataSource, Diagnostic, DiagnosticExt, Result, files};
 
 use crate::digests::Digests;
-use crate::paths::{nothing, words};
+use crate::paths::{empty_path_error, error_message};
 
 /// Reads a file.
 #[derive(DataSource)]
@@ -68,14 +68,14 @@ impl DataSource for SensitiveFileData {
 fn contents(filename: &Attr<String>) -> Result<Vec<u8>> {
     let path = filename.known().map_or("", String::as_str);
     let read = if path.is_empty() {
-        Err(nothing())
+        Err(empty_path_error())
     } else {
         files::read(path)
     };
     read.map_err(|error| {
         let detail = format!(
             "The file at given path cannot be read: open {path}: {}.",
-            words(&error)
+            error_message(&error)
         );
         Diagnostic::error("Read local file data source error", detail).into()
     })

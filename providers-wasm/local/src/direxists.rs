@@ -4,7 +4,7 @@ use pravo_sdk::files::{self, ErrorCode, FileType};
 use pravo_sdk::function::Result;
 use pravo_sdk::{FunctionError, function};
 
-use crate::paths::{clean, words};
+use crate::paths::{clean, error_message};
 
 /// Returns whether a directory exists at a path. Relative paths start at the root directory of the
 /// specification. Fails if the path exists but is not a directory.
@@ -21,7 +21,7 @@ pub fn direxists(path: String) -> Result<bool> {
             0,
             format!(
                 "Error checking for directory: stat {path}: {}.",
-                words(&error)
+                error_message(&error)
             ),
         )),
     }

@@ -35,7 +35,7 @@ pub fn parent(path: &str) -> String {
 
 /// The conventional system message for an error, plus any detail that the host adds, such as a
 /// missing grant.
-pub fn words(error: &Error) -> String {
+pub fn error_message(error: &Error) -> String {
     let known = match error.code {
         ErrorCode::NotFound => "no such file or directory",
         ErrorCode::Denied => "permission denied",
@@ -56,7 +56,7 @@ pub fn words(error: &Error) -> String {
 }
 
 /// The error for an empty path.
-pub fn nothing() -> Error {
+pub fn empty_path_error() -> Error {
     Error {
         code: ErrorCode::NotFound,
         message: "the path is empty".to_owned(),

@@ -6,7 +6,7 @@ use base64::engine::{GeneralPurpose, GeneralPurposeConfig};
 use pravo_sdk::files::{self, Error, ErrorCode, WriteMode};
 use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Diagnostics, Result};
 
-use crate::paths::{nothing, parent, words};
+use crate::paths::{empty_path_error, error_message, parent};
 use crate::permission;
 
 /// Base64 with padding; bits beyond the last byte are not checked.
@@ -38,11 +38,12 @@ pub fn contents(
     }
     if let Some(path) = source.known() {
         let read = if path.is_empty() {
-            Err(nothing())
+            Err(empty_path_error())
         } else {
             files::read(path)
         };
-        return read.map_err(|error| failed(format!("open {path}: {}.", words(&error))).into());
+        return read
+            .map_err(|error| failed(format!("open {path}: {}.", error_message(&error))).into());
     }
     Ok(plain.known().cloned().unwrap_or_default().into_bytes())
 }
@@ -63,7 +64,7 @@ pub fn write(
     let failed = |doing: &str, call: &str, path: &str, error: &Error| {
         let detail = format!(
             "An unexpected error occurred while {doing}: {call} {path}: {}.",
-            words(error)
+            error_message(error)
         );
         Diagnostics::from(Diagnostic::error("Create local file error", detail))
     };
@@ -86,7 +87,7 @@ pub fn write(
             message: "the path names a directory".to_owned(),
         })
     } else if path.is_empty() {
-        Err(nothing())
+        Err(empty_path_error())
     } else {
         files::write(path, contents, WriteMode::Truncate, bits(file_permission))
     };
@@ -101,7 +102,7 @@ pub fn unchanged(path: &str, sha1: Option<&String>) -> Result<bool> {
         Err(error) => {
             let detail = format!(
                 "An unexpected error occurred while reading the file: open {path}: {}.",
-                words(&error)
+                error_message(&error)
             );
             Err(Diagnostic::error("Read local file error", detail).into())
         }

@@ -97,7 +97,7 @@ fn nothing_is_reached_without_a_grant() {
 #[test]
 fn an_error_says_once_what_is_wrong_and_what_would_help() {
     let error = |message: &str| {
-        crate::paths::words(&pravo_sdk::files::Error {
+        crate::paths::error_message(&pravo_sdk::files::Error {
             code: pravo_sdk::files::ErrorCode::Denied,
             message: message.into(),
         })

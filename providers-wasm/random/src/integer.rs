@@ -5,7 +5,7 @@ use pravo_sdk::{Attr, Context, Diagnostic, DiagnosticExt, Diagnostics, Resource,
 
 use crate::entropy;
 use crate::keepers::{self, Keepers};
-use crate::seeded::Seeded;
+use crate::seeded::SeededGenerator;
 
 /// A random integer.
 #[derive(Resource)]
@@ -59,8 +59,8 @@ impl Resource for Integer {
             ))
         })?;
         let mut generator = match planned.seed.known().filter(|seed| !seed.is_empty()) {
-            Some(seed) => Seeded::from_text(seed),
-            None => Seeded::new(i64::from_ne_bytes(entropy::array()?)),
+            Some(seed) => SeededGenerator::from_text(seed),
+            None => SeededGenerator::new(i64::from_ne_bytes(entropy::array()?)),
         };
         let result = least.wrapping_add_unsigned(generator.below(count.unsigned_abs()));
         planned.result = result.into();

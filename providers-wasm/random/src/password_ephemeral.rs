@@ -3,14 +3,14 @@
 use pravo_sdk::{Attr, Context, Diagnostics, Ephemeral, Opened, Result};
 
 use crate::hash;
-use crate::text::Rules;
+use crate::text::CharacterRules;
 
 /// A random password that is never stored.
 #[derive(Ephemeral)]
 #[pravo(name = "random_password")]
 pub struct EphemeralPassword {
     #[pravo(flatten)]
-    rules: Rules,
+    rules: CharacterRules,
     /// The password.
     #[pravo(computed, sensitive)]
     result: Attr<String>,

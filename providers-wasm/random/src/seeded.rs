@@ -10,13 +10,13 @@ const LENGTH: usize = MIXER.len();
 const MODULUS: i64 = 0x7fff_ffff;
 
 /// A seeded generator.
-pub struct Seeded {
+pub struct SeededGenerator {
     words: [u64; LENGTH],
     tap: usize,
     feed: usize,
 }
 
-impl Seeded {
+impl SeededGenerator {
     /// Seeds the generator with a string.
     pub fn from_text(seed: &str) -> Self {
         Self::new(i64::from_ne_bytes(checksum(seed.as_bytes()).to_ne_bytes()))
@@ -111,14 +111,14 @@ mod tests {
     fn the_known_results_come_out() {
         assert_eq!(checksum(b"12345"), 0x45a4_1001_b320_0000);
         assert_eq!(checksum(b"-"), 0x5360_0000_0000_0000);
-        let mut one = Seeded::new(1);
+        let mut one = SeededGenerator::new(1);
         assert_eq!(one.next(), 5_577_006_791_947_779_410);
-        let mut one = Seeded::new(1);
+        let mut one = SeededGenerator::new(1);
         assert_eq!(
             [81, 87, 47, 59, 81, 18, 25, 40, 56, 0].map(|_| one.below(100)),
             [81, 87, 47, 59, 81, 18, 25, 40, 56, 0]
         );
-        let mut other = Seeded::new(42);
+        let mut other = SeededGenerator::new(42);
         assert_eq!(
             [(); 3].map(|()| other.next()),
             [
@@ -127,13 +127,19 @@ mod tests {
                 5_571_782_338_101_878_760
             ]
         );
-        assert_eq!(1 + Seeded::from_text("12345").below(3), 3);
-        assert_eq!(1 + Seeded::from_text("123456").below(3), 2);
-        assert_eq!(1 + Seeded::from_text("abc").below(100_000), 99_445);
-        assert_eq!(Seeded::from_text("abc").below(1 << 40), 912_150_400_280);
-        assert_eq!(Seeded::from_text("-").permutation(5), [0, 2, 1, 4, 3]);
+        assert_eq!(1 + SeededGenerator::from_text("12345").below(3), 3);
+        assert_eq!(1 + SeededGenerator::from_text("123456").below(3), 2);
+        assert_eq!(1 + SeededGenerator::from_text("abc").below(100_000), 99_445);
         assert_eq!(
-            Seeded::from_text("abc").permutation(10),
+            SeededGenerator::from_text("abc").below(1 << 40),
+            912_150_400_280
+        );
+        assert_eq!(
+            SeededGenerator::from_text("-").permutation(5),
+            [0, 2, 1, 4, 3]
+        );
+        assert_eq!(
+            SeededGenerator::from_text("abc").permutation(10),
             [2, 6, 7, 1, 0, 5, 9, 8, 3, 4]
         );
     }

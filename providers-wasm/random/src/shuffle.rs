@@ -5,7 +5,7 @@ use pravo_sdk::{Attr, Context, Diagnostic, DiagnosticExt, Resource, Result};
 
 use crate::entropy;
 use crate::keepers::{self, Keepers};
-use crate::seeded::Seeded;
+use crate::seeded::SeededGenerator;
 
 /// A list of strings in random order.
 #[derive(Resource)]
@@ -56,8 +56,8 @@ impl Resource for Shuffle {
             };
             let count = count.map_err(problem)?;
             let mut generator = match planned.seed.known().filter(|seed| !seed.is_empty()) {
-                Some(seed) => Seeded::from_text(seed),
-                None => Seeded::new(i64::from_ne_bytes(entropy::array()?)),
+                Some(seed) => SeededGenerator::from_text(seed),
+                None => SeededGenerator::new(i64::from_ne_bytes(entropy::array()?)),
             };
             while result.len() < count {
                 let order = generator.permutation(input.len());

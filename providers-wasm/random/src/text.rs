@@ -13,7 +13,7 @@ const SPECIAL: &str = "!@#$%&*()-_=+[]{}<>:?";
 
 /// The rules, as configured or planned.
 #[derive(Attributes, Clone, Debug, Default)]
-pub struct Rules {
+pub struct CharacterRules {
     /// The number of characters. Must be at least 1, and at least the sum of the minimums.
     #[pravo(required, replace, validate = at_least(1))]
     pub length: Attr<i64>,
@@ -46,7 +46,7 @@ pub struct Rules {
     pub override_special: Attr<String>,
 }
 
-impl Rules {
+impl CharacterRules {
     /// The rules to record for an imported string.
     pub fn imported(text: &str) -> Self {
         let yes = Attr::Known(true);
@@ -176,7 +176,7 @@ fn failed(detail: String) -> Diagnostics {
 #[derive(Attributes, Clone, Debug, Default)]
 pub struct NumberedRules {
     #[pravo(flatten)]
-    pub rules: Rules,
+    pub rules: CharacterRules,
     /// The old name of `numeric`.
     #[pravo(
         optional,
@@ -190,7 +190,7 @@ pub struct NumberedRules {
 impl NumberedRules {
     /// The rules to record for an imported string.
     pub fn imported(text: &str) -> Self {
-        let rules = Rules::imported(text);
+        let rules = CharacterRules::imported(text);
         Self {
             number: rules.numeric.clone(),
             rules,
@@ -261,12 +261,12 @@ mod tests {
 
     #[test]
     fn minimums_hold_and_sets_are_kept() {
-        let rules = Rules {
+        let rules = CharacterRules {
             min_special: Attr::Known(3),
             min_numeric: Attr::Known(2),
             special: Attr::Known(false),
             override_special: "é".into(),
-            ..Rules::imported("0123456789")
+            ..CharacterRules::imported("0123456789")
         };
         let text = rules.make().unwrap();
         assert_eq!(text.chars().count(), 10);
@@ -275,7 +275,7 @@ mod tests {
             3
         );
         assert!(text.chars().filter(char::is_ascii_digit).count() >= 2);
-        let none = Rules {
+        let none = CharacterRules {
             upper: Attr::Known(false),
             lower: Attr::Known(false),
             numeric: Attr::Known(false),

@@ -4,7 +4,7 @@ use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::{Attr, Resource, Result};
 
 use crate::encoding::{REQUEST, failure, id_of, to_pem};
-use crate::holder::Holder;
+use crate::holder::KeyAndNames;
 use crate::{Context, Settings};
 
 /// A certificate signing request.
@@ -12,7 +12,7 @@ use crate::{Context, Settings};
 #[pravo(name = "tls_cert_request", repeatable)]
 pub struct CertRequest {
     #[pravo(flatten)]
-    holder: Holder,
+    holder: KeyAndNames,
     /// The request in PEM format.
     #[pravo(computed, keep_prior)]
     cert_request_pem: Attr<String>,

@@ -4,7 +4,7 @@ use pravo_sdk::validators::conflicts_with;
 use pravo_sdk::{Attr, DataSource, Diagnostic, DiagnosticExt, Diagnostics, Result, http};
 
 use crate::encoding::{CERTIFICATE, failure, first_block, sha1_hex, text};
-use crate::x509::summary::Summary;
+use crate::x509::summary::CertificateSummary;
 use crate::{Context, Settings, uri, validate};
 
 /// Parses a certificate, or fetches the certificates that a server presents.
@@ -22,7 +22,7 @@ pub struct Certificates {
     verify_chain: Attr<bool>,
     /// The certificates, with the server's own certificate last.
     #[pravo(computed)]
-    certificates: Attr<Vec<Summary>>,
+    certificates: Attr<Vec<CertificateSummary>>,
     /// The SHA-1 hash of all certificates.
     #[pravo(computed)]
     id: Attr<String>,
@@ -49,10 +49,9 @@ impl DataSource for Certificates {
             Some(content) => vec![decode(content)?],
             None => fetch(text(&config.url), verify, context.configuration)?,
         };
-        let summaries = chain
-            .iter()
-            .rev()
-            .map(|der| Ok(Summary::of(der).map_err(failure("Unable to parse certificate"))?));
+        let summaries = chain.iter().rev().map(|der| {
+            Ok(CertificateSummary::of(der).map_err(failure("Unable to parse certificate"))?)
+        });
         Ok(Self {
             certificates: Attr::Known(summaries.collect::<Result<_>>()?),
             id: sha1_hex(&chain.concat()).into(),

@@ -17,7 +17,7 @@ use crate::x509::name::Subject;
 pub type Texts = Attr<Vec<Attr<String>>>;
 
 #[derive(Attributes)]
-pub struct Holder {
+pub struct KeyAndNames {
     /// The private key in PEM format.
     #[pravo(required, sensitive, replace = was_pem)]
     private_key_pem: Attr<String>,
@@ -56,7 +56,7 @@ pub fn elements(texts: &Texts) -> impl Iterator<Item = &str> {
         .map(String::as_str)
 }
 
-impl Holder {
+impl KeyAndNames {
     /// Reads the inputs and sets `key_algorithm`. `summary` is used for errors about values that
     /// X.509 cannot represent.
     pub fn read(&mut self, summary: &str) -> Result<(Key, Applicant)> {

@@ -8,7 +8,7 @@ use x509_cert::{Certificate, TbsCertificate};
 
 use crate::encoding::{CERTIFICATE, Fallible, failure, from_pem, text};
 use crate::key::Key;
-use crate::terms::{FAILED, Terms};
+use crate::terms::{CertificateTerms, FAILED};
 use crate::validate::was_pem;
 use crate::x509::{Applicant, Issuer};
 use crate::{Context, Settings};
@@ -30,7 +30,7 @@ pub struct LocallySigned {
     #[pravo(computed, keep_prior)]
     ca_key_algorithm: Attr<String>,
     #[pravo(flatten)]
-    terms: Terms,
+    terms: CertificateTerms,
 }
 
 impl Resource for LocallySigned {

@@ -4,8 +4,8 @@ use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Plan, Resource, Result};
 
 use crate::encoding::failure;
-use crate::holder::Holder;
-use crate::terms::{FAILED, Terms};
+use crate::holder::KeyAndNames;
+use crate::terms::{CertificateTerms, FAILED};
 use crate::x509::Issuer;
 use crate::{Context, Settings};
 
@@ -14,9 +14,9 @@ use crate::{Context, Settings};
 #[pravo(name = "tls_self_signed_cert", repeatable, expires)]
 pub struct SelfSigned {
     #[pravo(flatten)]
-    holder: Holder,
+    holder: KeyAndNames,
     #[pravo(flatten)]
-    terms: Terms,
+    terms: CertificateTerms,
     /// Whether to set the authority key identifier to the certificate's own subject key identifier.
     #[pravo(optional, default = false, replace)]
     set_authority_key_id: Attr<bool>,

@@ -15,7 +15,7 @@ use crate::x509::{Applicant, Issuer, extension, usage};
 pub const FAILED: &str = "Failed to create certificate";
 
 #[derive(Attributes)]
-pub struct Terms {
+pub struct CertificateTerms {
     /// How long the certificate is valid, in hours.
     #[pravo(required, replace, validate = at_least(0))]
     validity_period_hours: Attr<i64>,
@@ -53,7 +53,7 @@ pub struct Terms {
     id: Attr<String>,
 }
 
-impl Terms {
+impl CertificateTerms {
     fn is_authority(&self) -> bool {
         self.is_ca_certificate == Attr::Known(true)
     }

@@ -4,23 +4,23 @@ use pravo_sdk::{Json as _, Value};
 use serde_json::Value as Json;
 
 use super::installed::{intended, last_applied, without_bookkeeping};
-use super::managers::Manager;
+use super::managers::FieldManager;
 use super::set::FieldSet;
 use crate::body::body;
 use crate::error::Result;
 
 /// Whose additions count as drift.
 #[derive(Clone, Debug, Default)]
-pub struct Detection {
+pub struct AddedFieldDetection {
     pub is_enabled: bool,
     pub ignored_managers: Vec<String>,
 }
 
-impl Detection {
+impl AddedFieldDetection {
     /// Whether the fields that `manager` adds count as drift. Subresources are exempt, because they
     /// hold `status` and the replicas that autoscalers set. So is `kubectl rollout restart`, which
     /// only adds a timestamp.
-    pub fn covers(&self, manager: &Manager) -> bool {
+    pub fn covers(&self, manager: &FieldManager) -> bool {
         let is_exempt = manager.is_control_plane()
             || manager.name == "kubectl-rollout"
             || self.ignored_managers.contains(&manager.name);
@@ -44,7 +44,7 @@ pub fn removable(fields: &FieldSet) -> FieldSet {
 pub fn include<'m>(
     manifest: &Value,
     live: &Json,
-    managers: impl Iterator<Item = &'m Manager>,
+    managers: impl Iterator<Item = &'m FieldManager>,
 ) -> Result<Value> {
     let applied = last_applied(live);
     let sets: Vec<_> = managers

@@ -2,13 +2,13 @@
 
 use std::fmt;
 
-use crate::fields::managers::Manager;
+use crate::fields::managers::FieldManager;
 
 const FIELDS_SHOWN: usize = 10;
 
 /// A field that an update would change, and the other manager that owns it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Conflict {
+pub struct FieldConflict {
     pub manager: String,
     pub subresource: String,
     /// The API version, for a manager that does not use server-side apply.
@@ -16,8 +16,8 @@ pub struct Conflict {
     pub field: String,
 }
 
-impl Conflict {
-    pub fn new(manager: &Manager, field: String) -> Self {
+impl FieldConflict {
+    pub fn new(manager: &FieldManager, field: String) -> Self {
         let using = (!manager.applies).then(|| manager.api_version.clone());
         Self {
             manager: manager.name.clone(),
@@ -27,7 +27,7 @@ impl Conflict {
         }
     }
 
-    pub fn is_with(&self, manager: &Manager) -> bool {
+    pub fn is_with(&self, manager: &FieldManager) -> bool {
         *self == Self::new(manager, self.field.clone())
     }
 
@@ -48,14 +48,14 @@ impl Conflict {
 }
 
 /// An element of the attribute `conflicts`.
-impl fmt::Display for Conflict {
+impl fmt::Display for FieldConflict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {}", self.manager, self.field)
     }
 }
 
 /// Writes one line for each manager, and the ways out.
-pub fn describe(conflicts: &[Conflict], f: &mut fmt::Formatter<'_>) -> fmt::Result {
+pub fn describe(conflicts: &[FieldConflict], f: &mut fmt::Formatter<'_>) -> fmt::Result {
     let mut conflicts = conflicts.to_vec();
     conflicts.sort();
     for group in conflicts.chunk_by(|a, b| a.party() == b.party()) {

@@ -5,7 +5,7 @@ use base64::prelude::BASE64_STANDARD;
 use pravo_sdk::{Json as _, Value};
 use serde_json::{Value as Json, json};
 
-use super::managers::{Manager, fields_of, managers};
+use super::managers::{FieldManager, fields_of, managers};
 use super::set::FieldSet;
 use super::{defaults, step};
 use crate::body::body;
@@ -31,7 +31,7 @@ pub fn manifest(live: &Json, own: &str, default_namespace: &str) -> Result<Value
 
     let mut manifest = json!({"apiVersion": live["apiVersion"], "kind": live["kind"], "metadata": {"name": live["metadata"]["name"]}});
     // The object does not show whether its manifest had a namespace. Those of a chart usually do.
-    let is_from_chart = managers.iter().any(Manager::is_helm);
+    let is_from_chart = managers.iter().any(FieldManager::is_helm);
     if let Some(namespace) = live["metadata"]["namespace"]
         .as_str()
         .filter(|namespace| is_from_chart || *namespace != default_namespace)
@@ -56,7 +56,7 @@ pub fn manifest(live: &Json, own: &str, default_namespace: &str) -> Result<Value
 
 /// The fields that a manager meant to set, as opposed to the defaults that came with them.
 /// `applied` is [`last_applied`].
-pub fn intended(manager: &Manager, live: &Json, applied: &Json) -> FieldSet {
+pub fn intended(manager: &FieldManager, live: &Json, applied: &Json) -> FieldSet {
     if manager.applies {
         manager.fields.clone()
     } else if is_described_by(manager, applied) {
@@ -67,7 +67,7 @@ pub fn intended(manager: &Manager, live: &Json, applied: &Json) -> FieldSet {
 }
 
 /// Whether `applied`, the last-applied annotation, is the manifest that `manager` wrote.
-fn is_described_by(manager: &Manager, applied: &Json) -> bool {
+fn is_described_by(manager: &FieldManager, applied: &Json) -> bool {
     !applied.is_null() && !manager.applies && manager.is_installer() && !manager.is_helm()
 }
 
@@ -109,7 +109,7 @@ pub fn without_bookkeeping(fields: &FieldSet) -> FieldSet {
 }
 
 /// Moves the values of a Secret that were written as `stringData` back there.
-fn restore_string_data(manifest: &mut Json, live: &Json, managers: &[Manager]) {
+fn restore_string_data(manifest: &mut Json, live: &Json, managers: &[FieldManager]) {
     let applied = annotation(live);
     let owned = fields_of(managers);
     if live["apiVersion"] != "v1" || live["kind"] != "Secret" {

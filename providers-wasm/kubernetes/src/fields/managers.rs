@@ -39,7 +39,7 @@ const CONTROLLER_WORDS: [&str; 4] = ["controller", "operator", "injector", "mana
 
 /// One entry of `managedFields`: a writer, and the fields that it owns.
 #[derive(Clone, Debug)]
-pub struct Manager {
+pub struct FieldManager {
     pub name: String,
     /// Whether it uses server-side apply. If not, it also owns the defaults that the server added
     /// to its requests.
@@ -50,14 +50,16 @@ pub struct Manager {
 }
 
 /// Parses the `managedFields` of `live`. There is one manager for each entry, in the same order.
-pub fn managers(live: &Json) -> Vec<Manager> {
-    let mut managers: Vec<_> = entries(live).iter().map(Manager::parse).collect();
+pub fn managers(live: &Json) -> Vec<FieldManager> {
+    let mut managers: Vec<_> = entries(live).iter().map(FieldManager::parse).collect();
     let all = fields_of(&managers);
     for manager in &mut managers {
         manager.fields.learn_parts(&all);
     }
     if live["apiVersion"] == "v1" && live["kind"] == "Secret" {
-        managers.iter_mut().for_each(Manager::claim_string_data);
+        managers
+            .iter_mut()
+            .for_each(FieldManager::claim_string_data);
     }
     managers
 }
@@ -68,7 +70,7 @@ pub fn entries(live: &Json) -> &[Json] {
         .map_or(&[], Vec::as_slice)
 }
 
-pub fn fields_of<'m>(managers: impl IntoIterator<Item = &'m Manager>) -> FieldSet {
+pub fn fields_of<'m>(managers: impl IntoIterator<Item = &'m FieldManager>) -> FieldSet {
     FieldSet::union(managers.into_iter().map(|manager| &manager.fields))
 }
 
@@ -77,7 +79,7 @@ pub fn annotation(name: &str) -> [String; 3] {
     ["metadata", "annotations", name].map(step::field)
 }
 
-impl Manager {
+impl FieldManager {
     fn parse(entry: &Json) -> Self {
         let text = |name: &str| entry[name].as_str().unwrap_or_default().to_owned();
         Self {

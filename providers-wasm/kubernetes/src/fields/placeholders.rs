@@ -2,7 +2,7 @@
 
 use serde_json::Value as Json;
 
-use super::managers::{Manager, managers};
+use super::managers::{FieldManager, managers};
 use super::set::FieldSet;
 use super::step;
 use crate::manifest::mark;
@@ -25,7 +25,7 @@ pub fn filled(body: &Json, live: &Json) -> FieldSet {
     let is_access_rule = body["kind"]
         .as_str()
         .is_some_and(|kind| ACCESS_RULES.contains(&kind));
-    let filled_by = |manager: &Manager| {
+    let filled_by = |manager: &FieldManager| {
         let may_fill =
             |path: &[&str]| is_well_known(body, path) || manager.is_controller() && !is_access_rule;
         manager.fields.filter(|path, node| {

@@ -9,11 +9,11 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value as Json, json};
 
-use super::{Detail, Listed, Listing, parse};
-use crate::api::{Api, found};
-use crate::discovery::Deletable;
+use super::{Listed, PagedListing, ReadDetail, parse};
+use crate::api::{Api, if_found};
+use crate::discovery::DeletableKinds;
 use crate::error::{Error, Result};
-use crate::id::{Id, group_of};
+use crate::id::{ObjectId, group_of};
 use crate::kind::Kind;
 use crate::manifest::OWNER;
 use crate::mark::manager_of;
@@ -37,7 +37,7 @@ const TOTAL_TIME: Duration = Duration::from_secs(45);
 const ACCOUNT_UID: &str = "kubernetes.io/service-account.uid";
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Scope {
+pub enum InventoryScope {
     Namespace(String),
     AllNamespaces,
     /// The objects that have no namespace.
@@ -45,10 +45,10 @@ pub enum Scope {
 }
 
 /// What an inventory knows about one object.
-pub struct Entry {
-    pub id: Id,
+pub struct InventoryEntry {
+    pub id: ObjectId,
     pub uid: String,
-    pub owners: Vec<Owner>,
+    pub owners: Vec<OwnerReference>,
     /// The object with nothing but its mark. Other annotations may hold a copy of a Secret.
     pub stub: Json,
     /// The object's mark, unless a controller has only copied the mark from another object.
@@ -56,13 +56,13 @@ pub struct Entry {
 }
 
 #[derive(Deserialize)]
-pub struct Owner {
+pub struct OwnerReference {
     pub kind: String,
     pub uid: String,
 }
 
 /// Something that could not be listed.
-pub struct Gap {
+pub struct InventoryGap {
     pub what: String,
     /// `None` if there were too many objects.
     pub error: Option<Error>,
@@ -71,11 +71,11 @@ pub struct Gap {
 /// The objects in a scope, indexed by ID, UID and owner.
 #[derive(Default)]
 pub struct Inventory {
-    /// Sorted by [`order`]. Objects that are already being deleted are left out.
-    entries: Vec<Entry>,
+    /// Sorted by [`sort_key`]. Objects that are already being deleted are left out.
+    entries: Vec<InventoryEntry>,
     by_uid: BTreeMap<String, usize>,
     by_owner: BTreeMap<String, Vec<usize>>,
-    pub gaps: Vec<Gap>,
+    pub gaps: Vec<InventoryGap>,
     pub are_gaps_reported: Cell<bool>,
     /// Whether a smaller scope might have fewer gaps.
     is_limited: bool,
@@ -93,7 +93,7 @@ struct Metadata {
     name: String,
     uid: String,
     deletion_timestamp: Option<String>,
-    owner_references: Option<Vec<Owner>>,
+    owner_references: Option<Vec<OwnerReference>>,
     annotations: Option<BTreeMap<String, String>>,
     managed_fields: Option<Vec<ManagedFields>>,
 }
@@ -105,7 +105,7 @@ struct ManagedFields {
 }
 
 /// Parses one item of a metadata list. Returns `None` if the object is already being deleted.
-fn entry(item: &RawValue, kind: &Kind) -> Result<Option<Entry>> {
+fn parse_entry(item: &RawValue, kind: &Kind) -> Result<Option<InventoryEntry>> {
     let Metadata {
         namespace,
         name,
@@ -121,7 +121,7 @@ fn entry(item: &RawValue, kind: &Kind) -> Result<Option<Entry>> {
     if let Some(uid) = annotations.remove(ACCOUNT_UID)
         && kind.kind == "Secret"
     {
-        owners.push(Owner {
+        owners.push(OwnerReference {
             kind: "ServiceAccount".to_owned(),
             uid,
         });
@@ -147,13 +147,13 @@ fn entry(item: &RawValue, kind: &Kind) -> Result<Option<Entry>> {
     } else {
         json!({"metadata": {"annotations": annotations}})
     };
-    let id = Id {
+    let id = ObjectId {
         kind: kind.kind.clone(),
         group: group_of(&kind.api_version).to_owned(),
         namespace,
         name,
     };
-    Ok(deletion_timestamp.is_none().then_some(Entry {
+    Ok(deletion_timestamp.is_none().then_some(InventoryEntry {
         id,
         uid,
         owners,
@@ -163,7 +163,7 @@ fn entry(item: &RawValue, kind: &Kind) -> Result<Option<Entry>> {
 }
 
 /// The sort key of an inventory, which keeps the objects of a namespace together.
-fn order(id: &Id) -> (Option<&str>, &str, &str, &str) {
+fn sort_key(id: &ObjectId) -> (Option<&str>, &str, &str, &str) {
     (id.namespace.as_deref(), &id.group, &id.kind, &id.name)
 }
 
@@ -172,27 +172,30 @@ impl Inventory {
     pub fn of(kinds: &[Kind], namespace: Option<&str>, api: &Api) -> Self {
         let mut inventory = Self::default();
         let requests = kinds.iter().map(|kind| {
-            Detail::Metadata
+            ReadDetail::Metadata
                 .list(api.collection_url(kind, namespace))
                 .timeout(REQUEST_TIME)
         });
         let start = Instant::now();
-        for (kind, listing) in kinds.iter().zip(Listing::start_all(requests.collect())) {
+        for (kind, listing) in kinds
+            .iter()
+            .zip(PagedListing::start_all(requests.collect()))
+        {
             let is_full = inventory.entries.len() >= MAX_ENTRIES || start.elapsed() > TOTAL_TIME;
             let most = if is_full { 0 } else { MAX_PER_KIND };
-            inventory.add(kind, listing.collect(most, |item| entry(item, kind)));
+            inventory.add(kind, listing.collect(most, |item| parse_entry(item, kind)));
         }
         inventory.index();
         inventory
     }
 
     /// Lists everything in a scope now, without using an earlier inventory.
-    pub fn current(scope: &Scope, api: &Api) -> Self {
-        Recent::default().take(scope, api)
+    pub fn current(scope: &InventoryScope, api: &Api) -> Self {
+        RecentInventories::default().take(scope, api)
     }
 
     /// An empty inventory, for when nothing could be listed.
-    pub fn unavailable(gap: Gap) -> Self {
+    pub fn unavailable(gap: InventoryGap) -> Self {
         Self {
             gaps: vec![gap],
             is_limited: true,
@@ -201,8 +204,8 @@ impl Inventory {
     }
 
     /// Adds the objects of one kind, and a gap if their list failed or is incomplete.
-    fn add(&mut self, kind: &Kind, listed: Result<Listed<Entry>>) {
-        let error = match found(listed) {
+    fn add(&mut self, kind: &Kind, listed: Result<Listed<InventoryEntry>>) {
+        let error = match if_found(listed) {
             Ok(None) => return,
             Ok(Some(Listed { items, is_complete })) => {
                 self.entries.extend(items);
@@ -213,7 +216,7 @@ impl Inventory {
             }
             Err(error) => Some(error),
         };
-        self.gaps.push(Gap {
+        self.gaps.push(InventoryGap {
             what: kind.kind.clone(),
             error,
         });
@@ -222,7 +225,8 @@ impl Inventory {
 
     /// Sorts the entries, and builds the lookups by UID and by owner.
     fn index(&mut self) {
-        self.entries.sort_by(|a, b| order(&a.id).cmp(&order(&b.id)));
+        self.entries
+            .sort_by(|a, b| sort_key(&a.id).cmp(&sort_key(&b.id)));
         for (at, entry) in self.entries.iter().enumerate() {
             self.by_uid.insert(entry.uid.clone(), at);
             for owner in &entry.owners {
@@ -231,11 +235,11 @@ impl Inventory {
         }
     }
 
-    pub fn entries(&self) -> &[Entry] {
+    pub fn entries(&self) -> &[InventoryEntry] {
         &self.entries
     }
 
-    pub fn in_namespace(&self, name: &str) -> &[Entry] {
+    pub fn in_namespace(&self, name: &str) -> &[InventoryEntry] {
         let start = self
             .entries
             .partition_point(|entry| entry.id.namespace.as_deref() < Some(name));
@@ -245,18 +249,18 @@ impl Inventory {
         &self.entries[start..end]
     }
 
-    pub fn get(&self, id: &Id) -> Option<&Entry> {
+    pub fn get(&self, id: &ObjectId) -> Option<&InventoryEntry> {
         self.entries
-            .binary_search_by(|entry| order(&entry.id).cmp(&order(id)))
+            .binary_search_by(|entry| sort_key(&entry.id).cmp(&sort_key(id)))
             .ok()
             .map(|at| &self.entries[at])
     }
 
-    pub fn with_uid(&self, uid: &str) -> Option<&Entry> {
+    pub fn with_uid(&self, uid: &str) -> Option<&InventoryEntry> {
         self.by_uid.get(uid).map(|at| &self.entries[*at])
     }
 
-    pub fn owned_by(&self, uid: &str) -> impl Iterator<Item = &Entry> {
+    pub fn owned_by(&self, uid: &str) -> impl Iterator<Item = &InventoryEntry> {
         self.by_owner
             .get(uid)
             .into_iter()
@@ -267,24 +271,24 @@ impl Inventory {
 
 /// The inventories that were taken recently.
 #[derive(Default)]
-pub struct Inventories(RefCell<Recent>);
+pub struct Inventories(RefCell<RecentInventories>);
 
 #[derive(Default)]
-struct Recent {
-    inventories: BTreeMap<Scope, Rc<Inventory>>,
-    kinds: Option<Result<Deletable>>,
+struct RecentInventories {
+    inventories: BTreeMap<InventoryScope, Rc<Inventory>>,
+    kinds: Option<Result<DeletableKinds>>,
     last_taken: Option<Instant>,
     time_spent: Duration,
 }
 
-impl Recent {
+impl RecentInventories {
     /// The cached inventory of `scope`, or a new one unless the time for listing is used up.
-    fn get(&mut self, scope: &Scope, api: &Api) -> Rc<Inventory> {
+    fn get(&mut self, scope: &InventoryScope, api: &Api) -> Rc<Inventory> {
         if let Some(inventory) = self.inventories.get(scope) {
             return Rc::clone(inventory);
         }
         if self.time_spent > TOTAL_TIME {
-            return Rc::new(Inventory::unavailable(Gap {
+            return Rc::new(Inventory::unavailable(InventoryGap {
                 what: "all kinds".to_owned(),
                 error: None,
             }));
@@ -298,7 +302,7 @@ impl Recent {
             .sum();
         if cached_entries > MAX_ENTRIES {
             self.inventories
-                .retain(|scope, _| !matches!(scope, Scope::Namespace(_)));
+                .retain(|scope, _| !matches!(scope, InventoryScope::Namespace(_)));
         }
 
         let start = Instant::now();
@@ -311,14 +315,14 @@ impl Recent {
     }
 
     /// Lists all objects in `scope` whose kind can be deleted, except Events.
-    fn take(&mut self, scope: &Scope, api: &Api) -> Inventory {
-        let Deletable { kinds, failures } = match self
+    fn take(&mut self, scope: &InventoryScope, api: &Api) -> Inventory {
+        let DeletableKinds { kinds, failures } = match self
             .kinds
             .get_or_insert_with(|| api.deletable_kinds(REQUEST_TIME))
         {
             Ok(discovered) => discovered,
             Err(error) => {
-                return Inventory::unavailable(Gap {
+                return Inventory::unavailable(InventoryGap {
                     what: "the server's kinds".to_owned(),
                     error: Some(error.clone()),
                 });
@@ -331,17 +335,19 @@ impl Recent {
         };
         let kinds: Vec<_> = kinds
             .iter()
-            .filter(|kind| kind.namespaced == (*scope != Scope::Cluster) && !is_event(kind))
+            .filter(|kind| {
+                kind.namespaced == (*scope != InventoryScope::Cluster) && !is_event(kind)
+            })
             .cloned()
             .collect();
         let namespace = match scope {
-            Scope::Namespace(name) => Some(name.as_str()),
-            Scope::AllNamespaces | Scope::Cluster => None,
+            InventoryScope::Namespace(name) => Some(name.as_str()),
+            InventoryScope::AllNamespaces | InventoryScope::Cluster => None,
         };
         let mut inventory = Inventory::of(&kinds, namespace, api);
         inventory
             .gaps
-            .extend(failures.iter().map(|(version, error)| Gap {
+            .extend(failures.iter().map(|(version, error)| InventoryGap {
                 what: version.clone(),
                 error: Some(error.clone()),
             }));
@@ -351,27 +357,29 @@ impl Recent {
 
 impl Api {
     /// An inventory that covers the scope, and possibly more.
-    pub fn inventory(&self, scope: &Scope) -> Rc<Inventory> {
+    pub fn inventory(&self, scope: &InventoryScope) -> Rc<Inventory> {
         let mut recent = self.inventories.0.borrow_mut();
         if recent
             .last_taken
             .is_some_and(|taken| taken.elapsed() > MAX_AGE)
         {
-            *recent = Recent::default();
+            *recent = RecentInventories::default();
         }
 
         // Once several namespaces were asked for, a single list of all namespaces is cheaper.
         let namespaces = recent
             .inventories
             .keys()
-            .filter(|scope| matches!(scope, Scope::Namespace(_)));
-        let tries_all = recent.inventories.contains_key(&Scope::AllNamespaces)
+            .filter(|scope| matches!(scope, InventoryScope::Namespace(_)));
+        let tries_all = recent
+            .inventories
+            .contains_key(&InventoryScope::AllNamespaces)
             || namespaces.count() >= SEPARATE_NAMESPACES;
-        if matches!(scope, Scope::Namespace(_))
+        if matches!(scope, InventoryScope::Namespace(_))
             && !recent.inventories.contains_key(scope)
             && tries_all
         {
-            let all = recent.get(&Scope::AllNamespaces, self);
+            let all = recent.get(&InventoryScope::AllNamespaces, self);
             if !all.is_limited {
                 return all;
             }

@@ -4,11 +4,11 @@ use pravo_sdk::http::Request;
 use pravo_sdk::{Attr, Value};
 use serde_json::Value as Json;
 
-use super::claim::{Claim, Migration};
-use super::takeover::{Takeover, with_managers};
-use super::update::Update;
+use super::claim::{Migration, OwnershipClaim};
+use super::takeover::{FieldTakeover, with_managers};
+use super::update::UpdateRequest;
 use super::{Context, Object, dropped_versions, jobs, prerequisites, replace, settle, stale};
-use crate::api::{self, Api, Target};
+use crate::api::{self, Api, ObjectTarget};
 use crate::body::body;
 use crate::error::{Error, Result};
 use crate::fields::managers::{fields_of, managers};
@@ -20,14 +20,14 @@ use crate::refusal::Status;
 const TAKEOVER_ATTEMPTS: usize = 10;
 
 #[derive(Clone, Copy)]
-pub enum Mode<'a> {
+pub enum ApplyMode<'a> {
     Create,
-    Update { prior: &'a Object },
+    UpdateRequest { prior: &'a Object },
 }
 
 /// An apply that can only create. The server ignores the resource version of a new object, and no
 /// existing object has version 1, so it returns 409 if the object exists.
-pub fn creation(object: &Object, target: &Target, api: &Api) -> Result<Request> {
+pub fn create_request(object: &Object, target: &ObjectTarget, api: &Api) -> Result<Request> {
     let mut body = body(&object.manifest, &api.owner)?;
     body["metadata"]["resourceVersion"] = "1".into();
     body["metadata"]["name"] = target.id.name.as_str().into();
@@ -36,7 +36,11 @@ pub fn creation(object: &Object, target: &Target, api: &Api) -> Result<Request> 
 
 /// Creates or updates an object, records the claim on it, and waits until it is ready. If the wait
 /// fails, the object is still recorded, and the next apply waits again.
-pub fn run(mut object: Object, mode: Mode<'_>, context: &Context) -> pravo_sdk::Result<Object> {
+pub fn run(
+    mut object: Object,
+    mode: ApplyMode<'_>,
+    context: &Context,
+) -> pravo_sdk::Result<Object> {
     let api = context.configuration;
     let (target, live) = prerequisites::once_present(&mut object, api, |object| {
         // If only the response was lost, the second request recognizes the object by its mark.
@@ -45,13 +49,13 @@ pub fn run(mut object: Object, mode: Mode<'_>, context: &Context) -> pravo_sdk::
             outcome => outcome,
         }
     })?;
-    Claim::store(context, &target.id, &live, Migration::Done);
+    OwnershipClaim::store(context, &target.id, &live, Migration::Done);
     jobs::home::note(&live, context);
     object.clear_plan_notes();
     object.object = Value::Null;
 
     if let Err(errors) = settle::run(&mut object, &target, live, context) {
-        Claim::amend(context, |claim| claim.must_wait = true);
+        OwnershipClaim::amend(context, |claim| claim.must_wait = true);
         context.partial(&object);
         return Err(errors);
     }
@@ -60,20 +64,26 @@ pub fn run(mut object: Object, mode: Mode<'_>, context: &Context) -> pravo_sdk::
 
 /// Writes the object. If that fails because `managedFields` name a version that is no longer
 /// served, repairs them and tries once more.
-fn send(object: &mut Object, mode: Mode<'_>, context: &Context) -> Result<(Target, Json)> {
+fn send(
+    object: &mut Object,
+    mode: ApplyMode<'_>,
+    context: &Context,
+) -> Result<(ObjectTarget, Json)> {
     let api = context.configuration;
     let target = object.destination(api, object.parsed_id())?;
     object.id = target.id.to_string().into();
 
     let mut attempt = || match mode {
-        Mode::Create => create_or_adopt(object, &target, context),
-        Mode::Update { prior } => {
+        ApplyMode::Create => create_or_adopt(object, &target, context),
+        ApplyMode::UpdateRequest { prior } => {
             update_own(prior, object, &target, context).map_err(replace::with_advice)
         }
     };
     let is_own = |live: &Json| match mode {
-        Mode::Create => is_made_by(live, &api.owner),
-        Mode::Update { prior } => is_own_object(live, prior, &Claim::load(context)),
+        ApplyMode::Create => is_made_by(live, &api.owner),
+        ApplyMode::UpdateRequest { prior } => {
+            is_own_object(live, prior, &OwnershipClaim::load(context))
+        }
     };
     let mut outcome = attempt();
     if let Err(error) = &outcome
@@ -86,21 +96,21 @@ fn send(object: &mut Object, mode: Mode<'_>, context: &Context) -> Result<(Targe
 }
 
 /// Whether a live object is the recorded one, or a copy of it that was restored from a backup.
-fn is_own_object(live: &Json, prior: &Object, claim: &Claim) -> bool {
+fn is_own_object(live: &Json, prior: &Object, claim: &OwnershipClaim) -> bool {
     live["metadata"]["uid"].as_str() == prior.uid() || is_made_by(live, owner_of(&claim.mark))
 }
 
 /// Creates the object. If it already exists with this project's mark, adopts and updates it. Fails
 /// if it exists without that mark.
-fn create_or_adopt(object: &mut Object, target: &Target, context: &Context) -> Result<Json> {
+fn create_or_adopt(object: &mut Object, target: &ObjectTarget, context: &Context) -> Result<Json> {
     let api = context.configuration;
-    let outcome = creation(object, target, api)?.send();
+    let outcome = create_request(object, target, api)?.send();
     let warnings = outcome.iter().flat_map(api::warnings).collect();
     let live = match api::object(outcome) {
         Err(error) if error.code() == Some(409) => api.get(target)?.ok_or(error)?,
         created => {
             let created = created?;
-            forward(warnings, object, context);
+            forward_warnings(warnings, object, context);
             object.preexisting = Attr::Null;
             return Ok(created);
         }
@@ -111,7 +121,7 @@ fn create_or_adopt(object: &mut Object, target: &Target, context: &Context) -> R
     }
     object.preexisting = true.into();
     let nothing = Object::default();
-    let update = Update::new(
+    let update = UpdateRequest::new(
         &nothing.manifest,
         object,
         target,
@@ -128,15 +138,20 @@ fn create_or_adopt(object: &mut Object, target: &Target, context: &Context) -> R
 
 /// Updates the recorded object. If the object is gone, its name must be free or belong to a copy
 /// that was restored from a backup.
-fn update_own(prior: &Object, object: &Object, target: &Target, context: &Context) -> Result<Json> {
+fn update_own(
+    prior: &Object,
+    object: &Object,
+    target: &ObjectTarget,
+    context: &Context,
+) -> Result<Json> {
     let api = context.configuration;
-    let claim = Claim::load(context);
+    let claim = OwnershipClaim::load(context);
     let renewed = match claim.migration {
         Migration::Pending => api.get(target)?.and_then(|live| claim.renewed_mark(&live)),
         Migration::Unknown | Migration::Done => None,
     };
     let mark = renewed.as_ref().unwrap_or(&claim.mark);
-    let update = Update::new(&prior.manifest, object, target, mark, api)?;
+    let update = UpdateRequest::new(&prior.manifest, object, target, mark, api)?;
     let is_recorded = |live: &Json| live["metadata"]["uid"].as_str() == prior.uid();
     let is_own = |live: &Json| is_own_object(live, prior, &claim);
 
@@ -156,15 +171,15 @@ fn update_own(prior: &Object, object: &Object, target: &Target, context: &Contex
         ));
     }
 
-    if Takeover::is_possible(object, &claim, api) {
+    if FieldTakeover::is_possible(object, &claim, api) {
         // The server would not refuse the takeover of an object that needs this repair, but would
         // erase all of its managers.
         dropped_versions::repair(target, api, is_own)?;
         take_over(&update, |live| {
             let takeover = if is_own(live) {
-                Takeover::new(prior, object, &claim, &update, live)?
+                FieldTakeover::new(prior, object, &claim, &update, live)?
             } else {
-                Takeover::default()
+                FieldTakeover::default()
             };
             if object.may_force(prior, &takeover.conflicts) {
                 Ok(takeover)
@@ -197,7 +212,7 @@ fn update_own(prior: &Object, object: &Object, target: &Target, context: &Contex
 
 /// Takes the defaults that made the server refuse an update, so that the next attempt removes them.
 /// Returns whether there were any.
-fn take_stale_defaults(object: &Object, update: &Update, error: &Error) -> Result<bool> {
+fn take_stale_defaults(object: &Object, update: &UpdateRequest, error: &Error) -> Result<bool> {
     let invalid = error
         .status()
         .map(Status::invalid_fields)
@@ -205,7 +220,7 @@ fn take_stale_defaults(object: &Object, update: &Update, error: &Error) -> Resul
     if invalid.is_empty() {
         return Ok(false);
     }
-    let Ok(copy) = replace::copy(object, update.api) else {
+    let Ok(copy) = replace::dry_run_as_new(object, update.api) else {
         return Ok(false);
     };
     take_over(update, |live| {
@@ -214,13 +229,16 @@ fn take_stale_defaults(object: &Object, update: &Update, error: &Error) -> Resul
             .iter()
             .map(|field| stale::defaults(field, live, &copy, &owned))
             .collect();
-        Ok(Takeover::of_unowned(FieldSet::union(&stale)))
+        Ok(FieldTakeover::of_unowned(FieldSet::union(&stale)))
     })
 }
 
 /// Reads the object, and rewrites its `managedFields` with the takeover that `decide` returns.
 /// Returns whether there was anything to take.
-fn take_over(update: &Update, decide: impl Fn(&Json) -> Result<Takeover>) -> Result<bool> {
+fn take_over(
+    update: &UpdateRequest,
+    decide: impl Fn(&Json) -> Result<FieldTakeover>,
+) -> Result<bool> {
     let attempt = || {
         let Some(live) = update.api.get(&update.target)? else {
             return Ok(false);
@@ -245,16 +263,21 @@ fn take_over(update: &Update, decide: impl Fn(&Json) -> Result<Takeover>) -> Res
 }
 
 /// Sends the update, and forces it if [`Object::may_force`] allows its conflicts.
-fn write(prior: &Object, object: &Object, mut update: Update, context: &Context) -> Result<Json> {
+fn write(
+    prior: &Object,
+    object: &Object,
+    mut update: UpdateRequest,
+    context: &Context,
+) -> Result<Json> {
     let live = update.resolve(update.request(false).send(), |conflicts| {
         object.may_force(prior, conflicts)
     })?;
-    forward(update.warnings, object, context);
+    forward_warnings(update.warnings, object, context);
     Ok(live)
 }
 
 /// Forwards the server's warnings, unless a dry run has already shown them.
-fn forward(warnings: Vec<String>, object: &Object, context: &Context) {
+fn forward_warnings(warnings: Vec<String>, object: &Object, context: &Context) {
     if object.unchecked.known().is_some() {
         for warning in object.warnings(warnings) {
             context.warn(warning);

@@ -6,15 +6,15 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::Context;
-use super::jobs::home::Home;
-use crate::fields::managers::{Manager, fields_of};
-use crate::id::Id;
+use super::jobs::home::JobHome;
+use crate::fields::managers::{FieldManager, fields_of};
+use crate::id::ObjectId;
 use crate::manifest;
 use crate::mark::{adoption_mark, for_project, is_other_project, manager_of, owner_of, project_of};
 
 /// A record's private data.
 #[derive(Default, Serialize, Deserialize)]
-pub struct Claim {
+pub struct OwnershipClaim {
     /// The plan for a replacement has no record, so this tells it which object is about to be
     /// deleted.
     pub id: String,
@@ -31,7 +31,7 @@ pub struct Claim {
     named_namespace: bool,
     /// For a Job that deletes itself, where it has run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub home: Option<Home>,
+    pub home: Option<JobHome>,
     /// Whether the last apply ended before the object was ready, so that the next one has to wait
     /// again. Releases up to 0.6.0 recorded another `wait` than the configured one instead.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -52,7 +52,7 @@ pub enum Migration {
     Done,
 }
 
-impl Claim {
+impl OwnershipClaim {
     fn as_stored(context: &Context) -> Self {
         serde_json::from_slice(&context.private()).unwrap_or(Self {
             migration: Migration::Done,
@@ -67,7 +67,7 @@ impl Claim {
         claim.save(context);
     }
 
-    pub fn store_home(context: &Context, home: Home) {
+    pub fn store_home(context: &Context, home: JobHome) {
         Self::amend(context, |claim| claim.home = Some(home));
     }
 
@@ -89,7 +89,7 @@ impl Claim {
     }
 
     /// Claims an object under its current mark.
-    pub fn store(context: &Context, id: &Id, live: &Json, migration: Migration) {
+    pub fn store(context: &Context, id: &ObjectId, live: &Json, migration: Migration) {
         let claim = Self {
             id: id.to_string(),
             mark: manifest::mark(live).unwrap_or_default().to_owned(),
@@ -100,7 +100,7 @@ impl Claim {
     }
 
     /// Claims an imported object, which may still have the mark of another project.
-    pub fn store_imported(context: &Context, id: &Id, live: &Json) {
+    pub fn store_imported(context: &Context, id: &ObjectId, live: &Json) {
         match manifest::mark(live) {
             Some(mark) if owner_of(mark) != context.configuration.owner => Self {
                 id: id.to_string(),
@@ -154,11 +154,11 @@ impl Claim {
     }
 
     /// The object whose namespace a manifest without one keeps.
-    pub fn predecessor(&self) -> Option<Id> {
+    pub fn predecessor(&self) -> Option<ObjectId> {
         if self.named_namespace {
             return None;
         }
-        Id::parse(&self.id)
+        ObjectId::parse(&self.id)
     }
 
     pub fn manager(&self) -> &str {
@@ -168,7 +168,7 @@ impl Claim {
     /// Whether `manager` installed the object before it was imported, so that pravo inherits its
     /// fields. `all` has all managers of the object. A manager that only writes after the import is
     /// just another writer.
-    pub fn succeeds(&self, manager: &Manager, all: &[Manager]) -> bool {
+    pub fn inherits_from(&self, manager: &FieldManager, all: &[FieldManager]) -> bool {
         // An import leaves pravo without fields, or sharing them with the installer. A later
         // client-side write only takes fields away.
         let looks_imported = || {
@@ -197,7 +197,7 @@ mod tests {
     #[test]
     fn the_previous_mark_is_read_and_written() {
         let fixture = include_str!("../../../../tests/fixtures/kubernetes-claim-adopted.json");
-        let claim: Claim = serde_json::from_str(fixture).unwrap();
+        let claim: OwnershipClaim = serde_json::from_str(fixture).unwrap();
         assert_eq!(claim.last_manager(), "platform");
         assert_eq!(serde_json::to_string(&claim).unwrap(), fixture);
     }
@@ -205,7 +205,7 @@ mod tests {
     #[test]
     fn the_home_of_a_job_is_read_and_written() {
         let fixture = include_str!("../../../../tests/fixtures/kubernetes-claim-job.json");
-        let claim: Claim = serde_json::from_str(fixture).unwrap();
+        let claim: OwnershipClaim = serde_json::from_str(fixture).unwrap();
         assert!(claim.home.is_some());
         assert_eq!(serde_json::to_string(&claim).unwrap(), fixture);
     }
@@ -213,7 +213,7 @@ mod tests {
     #[test]
     fn an_unfinished_wait_is_read_and_written() {
         let fixture = include_str!("../../../../tests/fixtures/kubernetes-claim-waiting.json");
-        let claim: Claim = serde_json::from_str(fixture).unwrap();
+        let claim: OwnershipClaim = serde_json::from_str(fixture).unwrap();
         assert!(claim.must_wait);
         assert_eq!(claim.earlier_jobs.as_ref().map(BTreeSet::len), Some(1));
         assert_eq!(serde_json::to_string(&claim).unwrap(), fixture);
@@ -221,25 +221,25 @@ mod tests {
 
     #[test]
     fn an_earlier_record_succeeds_only_an_installer_that_it_was_imported_from() {
-        let claim: Claim = serde_json::from_str(
+        let claim: OwnershipClaim = serde_json::from_str(
             r#"{"id": "ConfigMap/default/a", "mark": "platform adopted at 7"}"#,
         )
         .unwrap();
         let entry = |manager: &str, operation: &str, key: &str| json!({"manager": manager, "operation": operation, "fieldsV1": {"f:data": {key: {}}}});
-        let succeeds = |entries: &[Json]| {
+        let inherits_from = |entries: &[Json]| {
             let all = managers(&json!({"metadata": {"managedFields": entries}}));
-            claim.succeeds(&all[0], &all)
+            claim.inherits_from(&all[0], &all)
         };
-        assert!(succeeds(&[entry("helm", "Update", "f:a")]));
-        assert!(succeeds(&[
+        assert!(inherits_from(&[entry("helm", "Update", "f:a")]));
+        assert!(inherits_from(&[
             entry("helm", "Update", "f:a"),
             entry("platform", "Apply", "f:a")
         ]));
-        assert!(!succeeds(&[
+        assert!(!inherits_from(&[
             entry("helm", "Update", "f:b"),
             entry("platform", "Apply", "f:a")
         ]));
-        assert!(!succeeds(&[
+        assert!(!inherits_from(&[
             entry("kubectl-edit", "Update", "f:a"),
             entry("platform", "Apply", "f:a")
         ]));

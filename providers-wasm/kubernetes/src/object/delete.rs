@@ -12,13 +12,13 @@ use pravo_sdk::wait::{Poll, Wait};
 use pravo_sdk::{Diagnostic, DiagnosticExt};
 use serde_json::{Value as Json, json};
 
-use super::claim::Claim;
+use super::claim::OwnershipClaim;
 use super::{Context, Object};
-use crate::api::{Api, Target, answer, found};
+use crate::api::{Api, ObjectTarget, decode_response, if_found};
 use crate::error::Result;
-use crate::id::Id;
-use crate::list::inventory::Entry;
-use crate::manifest::{is_terminating, mark, text};
+use crate::id::ObjectId;
+use crate::list::inventory::InventoryEntry;
+use crate::manifest::{is_terminating, mark, text_at};
 use crate::mark::{is_made_by, is_other_project, project_of};
 pub use plan::{plan, plan_replacements};
 
@@ -29,7 +29,7 @@ const RESOURCE_POLICY: &str = "helm.sh/resource-policy";
 /// Helm's resource policy.
 pub fn is_kept(object: &Object) -> bool {
     let asks_for_it =
-        |part| is_keep_policy(text(part, &["metadata", "annotations", RESOURCE_POLICY]));
+        |part| is_keep_policy(text_at(part, &["metadata", "annotations", RESOURCE_POLICY]));
     object
         .keep
         .known()
@@ -49,14 +49,14 @@ fn policy(object: &Object) -> &str {
 /// Whether a live object is the one that the record stands for.
 fn is_recorded(live: &Json, object: &Object, context: &Context) -> bool {
     match mark(live) {
-        Some(mark) => Claim::load(context).expects(mark),
+        Some(mark) => OwnershipClaim::load(context).expects(mark),
         None => live["metadata"]["uid"].as_str() == object.uid(),
     }
 }
 
 /// Whether this project created an object. Earlier releases used the bare field manager as the
 /// mark.
-fn is_own(entry: &Entry, api: &Api) -> bool {
+fn is_own(entry: &InventoryEntry, api: &Api) -> bool {
     let project = mark(&entry.stub).and_then(project_of);
     project.is_some() && project == project_of(&api.owner)
         || is_made_by(&entry.stub, &api.owner)
@@ -64,7 +64,7 @@ fn is_own(entry: &Entry, api: &Api) -> bool {
 }
 
 /// Whether another project manages an object.
-fn is_foreign(entry: &Entry, api: &Api) -> bool {
+fn is_foreign(entry: &InventoryEntry, api: &Api) -> bool {
     entry
         .managed_by
         .as_ref()
@@ -73,9 +73,9 @@ fn is_foreign(entry: &Entry, api: &Api) -> bool {
 
 /// Fails if another project manages any of the objects that would be deleted along with `live`.
 fn require_no_foreign<'e>(
-    id: &Id,
+    id: &ObjectId,
     live: &Json,
-    lost: impl Iterator<Item = &'e Entry>,
+    lost: impl Iterator<Item = &'e InventoryEntry>,
     api: &Api,
 ) -> Result<()> {
     // If the object has just been moved here, those that came with it have the same old mark.
@@ -91,20 +91,20 @@ fn require_no_foreign<'e>(
 
 /// Whether deleting the object also deletes its dependents. The token controller deletes the tokens
 /// of a ServiceAccount under any policy.
-fn takes_dependents(id: &Id, object: &Object) -> bool {
+fn takes_dependents(id: &ObjectId, object: &Object) -> bool {
     policy(object) != "Orphan" || is_account(id)
 }
 
-fn is_account(id: &Id) -> bool {
+fn is_account(id: &ObjectId) -> bool {
     id.group.is_empty() && id.kind == "ServiceAccount"
 }
 
 /// Deletes the recorded object, and waits until it is gone.
 pub fn run(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     let api = context.configuration;
-    api.discovered.forget_failures();
+    api.discovered.mark_outdated();
     let failed = |error| object.failure("delete", &error, api);
-    let Some((target, uid)) = begin(object, context).map_err(failed)? else {
+    let Some((target, uid)) = request_deletion(object, context).map_err(failed)? else {
         return Ok(());
     };
     Wait::new(
@@ -123,9 +123,9 @@ pub fn run(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
 
 /// Requests the deletion. Returns the object to wait for and its UID, or `None` if the object is
 /// gone or has to be left in place.
-fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
+fn request_deletion(object: &Object, context: &Context) -> Result<Option<(ObjectTarget, Json)>> {
     let api = context.configuration;
-    let Some(target) = found(object.location(api))? else {
+    let Some(target) = if_found(object.location(api))? else {
         return Ok(None);
     };
     let Some(live) = api.get(&target)? else {
@@ -159,7 +159,7 @@ fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
         let options = json!({"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": policy(object), "preconditions": {"uid": uid}});
         api.unless_gone(
             &target,
-            answer(Request::delete(api.url(&target)).json(&options).send()),
+            decode_response(Request::delete(api.url(&target)).json(&options).send()),
         )?;
     }
     Ok(Some((target, uid)))

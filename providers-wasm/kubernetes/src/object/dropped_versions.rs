@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value as Json, json};
 
-use crate::api::{Api, Target};
+use crate::api::{Api, ObjectTarget};
 use crate::error::{Error, Result};
 use crate::fields::managers::entries;
 use crate::fields::set::FieldSet;
@@ -21,15 +21,15 @@ const REPAIR_ATTEMPTS: usize = 10;
 const ENTRY_KEY: [&str; 4] = ["manager", "operation", "subresource", "apiVersion"];
 
 /// Whether a dropped version is among the possible causes of an error.
-pub fn may_explain(error: &Error, target: &Target) -> bool {
+pub fn may_explain(error: &Error, target: &ObjectTarget) -> bool {
     target.kind.definition().is_some()
         && error.status().is_some_and(|status| {
-            status.code == 500 && !status.is_misshapen() && !status.is_webhook_down()
+            status.code == 500 && !status.is_schema_mismatch() && !status.is_webhook_down()
         })
 }
 
 /// Whether the object is known to need a repair. This only reads, so a plan may ask.
-pub fn needs_repair(target: &Target, api: &Api) -> bool {
+pub fn needs_repair(target: &ObjectTarget, api: &Api) -> bool {
     match api.get(target) {
         Ok(Some(live)) => unserved(&live, target, api).is_ok_and(|versions| !versions.is_empty()),
         _ => false,
@@ -38,7 +38,7 @@ pub fn needs_repair(target: &Target, api: &Api) -> bool {
 
 /// Reads the object, and repairs its `managedFields` if `is_own` accepts it. Returns whether a
 /// repair was made.
-pub fn repair(target: &Target, api: &Api, is_own: impl Fn(&Json) -> bool) -> Result<bool> {
+pub fn repair(target: &ObjectTarget, api: &Api, is_own: impl Fn(&Json) -> bool) -> Result<bool> {
     if target.kind.definition().is_none() {
         return Ok(false);
     }
@@ -56,7 +56,7 @@ pub fn repair(target: &Target, api: &Api, is_own: impl Fn(&Json) -> bool) -> Res
 
 /// Returns the repaired object, or `None` if it needs no repair. The server returns 409 if the
 /// object has changed since it was read.
-pub fn repair_once(live: &Json, target: &Target, api: &Api) -> Result<Option<Json>> {
+pub fn repair_once(live: &Json, target: &ObjectTarget, api: &Api) -> Result<Option<Json>> {
     let dropped = unserved(live, target, api)?;
     if dropped.is_empty() {
         return Ok(None);
@@ -68,7 +68,7 @@ pub fn repair_once(live: &Json, target: &Target, api: &Api) -> Result<Option<Jso
 
 /// The versions in `managedFields` in which the object cannot be read. Discovery cannot tell,
 /// because it lags behind a definition that the same apply has just changed.
-fn unserved<'j>(live: &'j Json, target: &Target, api: &Api) -> Result<BTreeSet<&'j str>> {
+fn unserved<'j>(live: &'j Json, target: &ObjectTarget, api: &Api) -> Result<BTreeSet<&'j str>> {
     let mut unserved = BTreeSet::new();
     if target.kind.definition().is_none() {
         return Ok(unserved);
@@ -79,7 +79,7 @@ fn unserved<'j>(live: &'j Json, target: &Target, api: &Api) -> Result<BTreeSet<&
         .filter(|version| *version != target.kind.api_version)
         .collect();
     for version in others {
-        let in_that_version = Target {
+        let in_that_version = ObjectTarget {
             kind: Kind {
                 api_version: version.to_owned(),
                 ..target.kind.clone()

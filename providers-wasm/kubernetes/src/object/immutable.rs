@@ -9,7 +9,7 @@ use pravo_sdk::{Path, Value};
 
 use super::Object;
 use crate::id::group_of;
-use crate::manifest::{self, is_core, part, text};
+use crate::manifest::{self, is_core, text_at, value_at};
 use crate::quantity;
 
 /// An API group, some of its kinds, and the paths of their immutable fields.
@@ -101,7 +101,7 @@ const QUANTITIES: [&str; 4] = ["divisor", "limits", "requests", "sizeLimit"];
 pub fn changes(prior: &Object, manifest: &Value, is_imported: bool) -> Vec<Path> {
     let old = with_encoded_data(&prior.manifest);
     let new = with_encoded_data(manifest);
-    let comparison = Comparison {
+    let comparison = ImmutableComparison {
         skipped: if is_core(&old, "Pod") {
             &MUTABLE_IN_A_POD
         } else {
@@ -111,7 +111,7 @@ pub fn changes(prior: &Object, manifest: &Value, is_imported: bool) -> Vec<Path>
     };
     let changed = fields(prior, manifest).into_iter().filter_map(|field| {
         let mut names: Vec<_> = field.split('.').collect();
-        let values = [&old, &new, &prior.object].map(|value| part(value, &names));
+        let values = [&old, &new, &prior.object].map(|value| value_at(value, &names));
         if !comparison.differs(values, &mut names) {
             return None;
         }
@@ -135,7 +135,7 @@ fn fields(prior: &Object, manifest: &Value) -> Vec<&'static str> {
         .filter(|(of, kinds, _)| *of == group && kinds.contains(&kind));
     let mut fields: Vec<_> = known.flat_map(|(_, _, fields)| *fields).copied().collect();
     let live = &prior.object;
-    let has = |value, field| text(value, &["spec", field]).is_some();
+    let has = |value, field| text_at(value, &["spec", field]).is_some();
     match (group, kind) {
         ("", "ConfigMap" | "Secret") if live.attribute("immutable").as_bool() == Some(true) => {
             fields.extend(["binaryData", "data", "immutable"])
@@ -184,12 +184,12 @@ fn with_encoded_data(manifest: &Value) -> Value {
     result
 }
 
-struct Comparison {
+struct ImmutableComparison {
     skipped: &'static [&'static str],
     counts_removals: bool,
 }
 
-impl Comparison {
+impl ImmutableComparison {
     /// Whether the new manifest certainly changes the value at the path `names`. `old`, `new` and
     /// `live` are that value in the recorded manifest, the new manifest and the recorded object.
     fn differs<'v>(&self, [old, new, live]: [&'v Value; 3], names: &mut Vec<&'v str>) -> bool {

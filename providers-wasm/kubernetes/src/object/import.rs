@@ -4,23 +4,23 @@ use pravo_sdk::http::Request;
 use pravo_sdk::{Diagnostic, DiagnosticExt, Object as _};
 use serde_json::{Value as Json, json};
 
-use super::claim::{Claim, Migration};
+use super::claim::{Migration, OwnershipClaim};
 use super::takeover::with_managers;
 use super::{Context, Object, dropped_versions};
-use crate::api::{self, Api, Target, found};
+use crate::api::{self, Api, ObjectTarget, if_found};
 use crate::error::{Error, Result};
 use crate::fields::installed;
 use crate::fields::managers::{HELM_RELEASE, managers};
-use crate::id::Id;
-use crate::manifest::{OWNER, mark, stored};
+use crate::id::ObjectId;
+use crate::manifest::{OWNER, mark, stored_form};
 use crate::mark::{manager_of, owner_of};
 
 /// Reads the object whose ID is `text`, and builds its record with a reconstructed manifest. Warns
 /// if another project, Helm or Flux also manages the object.
 pub fn run(text: &str, context: &Context) -> Result<Object> {
     let api = context.configuration;
-    api.discovered.forget_failures();
-    let id = Id::parse(text).ok_or_else(|| {
+    api.discovered.mark_outdated();
+    let id = ObjectId::parse(text).ok_or_else(|| {
         Error::Other(
             "Write the ID as Kind[.group]/[namespace/]name, such as Deployment/default/web or \
              Namespace/shop."
@@ -28,17 +28,21 @@ pub fn run(text: &str, context: &Context) -> Result<Object> {
         )
     })?;
     let (target, live) = find(&id, api)?;
-    other_project(&target, &live, api)
+    other_project_warning(&target, &live, api)
         .into_iter()
-        .chain(helm_release(&live, api))
-        .chain(flux_source(&live))
+        .chain(helm_warning(&live, api))
+        .chain(flux_warning(&live))
         .for_each(|warning| context.warn(warning));
-    Claim::store_imported(context, &target.id, &live);
-    let manifest = installed::manifest(&live, Claim::load(context).last_manager(), &api.namespace)?;
+    OwnershipClaim::store_imported(context, &target.id, &live);
+    let manifest = installed::manifest(
+        &live,
+        OwnershipClaim::load(context).last_manager(),
+        &api.namespace,
+    )?;
     Ok(Object {
         manifest,
         id: target.id.to_string().into(),
-        object: stored(live)?,
+        object: stored_form(live)?,
         ..Object::default()
     })
 }
@@ -47,20 +51,21 @@ pub fn run(text: &str, context: &Context) -> Result<Object> {
 /// moved from another project needs this project's mark. A saved plan cannot hold the values of an
 /// imported Secret before there is a state, so the apply has to get them from the server.
 pub fn needs_update(recorded: &Object, context: &Context) -> bool {
-    let claim = Claim::load(context);
+    let claim = OwnershipClaim::load(context);
     claim.previous_mark.is_some()
         || claim.migration == Migration::Pending && recorded.has_secret_values()
 }
 
 /// Whether an update is only the host's request to mark an imported object.
 pub fn is_unchanged(prior: &Object, planned: &Object, context: &Context) -> bool {
-    Claim::load(context).migration == Migration::Pending && prior.to_value() == planned.to_value()
+    OwnershipClaim::load(context).migration == Migration::Pending
+        && prior.to_value() == planned.to_value()
 }
 
 /// Marks an imported object, and leaves all other fields with their managers.
 pub fn set_mark(imported: &Object, context: &Context) -> Result<()> {
     let api = context.configuration;
-    let claim = Claim::load(context);
+    let claim = OwnershipClaim::load(context);
     let target = imported.location(api)?;
     let live = api::object(Request::get(api.url(&target)).send())?;
     let live = dropped_versions::repair_once(&live, &target, api)?.unwrap_or(live);
@@ -74,7 +79,7 @@ pub fn set_mark(imported: &Object, context: &Context) -> Result<()> {
             &marked,
             json!({"managedFields": live["metadata"]["managedFields"]}),
         );
-        Claim::store(context, &target.id, &marked, Migration::Pending);
+        OwnershipClaim::store(context, &target.id, &marked, Migration::Pending);
         return Ok(());
     }
 
@@ -107,7 +112,7 @@ pub fn set_mark(imported: &Object, context: &Context) -> Result<()> {
 
 /// Reads an object in the version in which it was installed, because `managedFields` describes it
 /// in that version.
-fn find(id: &Id, api: &Api) -> Result<(Target, Json)> {
+fn find(id: &ObjectId, api: &Api) -> Result<(ObjectTarget, Json)> {
     let read = |kind| {
         let target = api.target(kind, id.namespace.as_deref(), &id.name);
         let live = with_managers(
@@ -129,7 +134,7 @@ fn find(id: &Id, api: &Api) -> Result<(Target, Json)> {
         .rfind(|manager| manager.is_installer() || manager.is(own));
     if let Some(installer) = installer
         && installer.api_version != target.kind.api_version
-        && let Some(kind) = found(api.kind(&installer.api_version, &target.id.kind))?
+        && let Some(kind) = if_found(api.kind(&installer.api_version, &target.id.kind))?
     {
         return read(kind);
     }
@@ -137,7 +142,7 @@ fn find(id: &Id, api: &Api) -> Result<(Target, Json)> {
 }
 
 /// Warns if the object has the mark of another project.
-fn other_project(target: &Target, live: &Json, api: &Api) -> Option<Diagnostic> {
+fn other_project_warning(target: &ObjectTarget, live: &Json, api: &Api) -> Option<Diagnostic> {
     let other = mark(live)
         .map(owner_of)
         .filter(|other| *other != api.owner)?;
@@ -153,7 +158,7 @@ fn other_project(target: &Target, live: &Json, api: &Api) -> Option<Diagnostic> 
 
 /// Warns, once for each release, that Helm still manages the object. pravo does not delete the
 /// release's Secrets itself, because the release may have objects that are not imported.
-fn helm_release(live: &Json, api: &Api) -> Option<Diagnostic> {
+fn helm_warning(live: &Json, api: &Api) -> Option<Diagnostic> {
     let annotations = &live["metadata"]["annotations"];
     let name = annotations[HELM_RELEASE].as_str()?;
     let namespace = annotations["meta.helm.sh/release-namespace"].as_str()?;
@@ -179,7 +184,7 @@ fn helm_release(live: &Json, api: &Api) -> Option<Diagnostic> {
 
 /// Warns if Flux manages the object. Flux keeps applying an object for as long as its source has
 /// it, and may prune it afterwards.
-fn flux_source(live: &Json) -> Option<Diagnostic> {
+fn flux_warning(live: &Json) -> Option<Diagnostic> {
     let sources = [("kustomize", "Kustomization"), ("helm", "HelmRelease")];
     sources.into_iter().find_map(|(group, kind)| {
         let label = |name: &str| {

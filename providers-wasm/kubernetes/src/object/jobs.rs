@@ -14,11 +14,11 @@ use std::time::{Duration, SystemTime};
 use pravo_sdk::{Diagnostic, DiagnosticExt, Json as _, Path, Plan};
 use serde_json::Value as Json;
 
-use super::claim::{Claim, Migration};
+use super::claim::{Migration, OwnershipClaim};
 use super::{Context, Object, delete, replace, settle};
 use crate::error::Result;
 use crate::manifest::is_terminating;
-use crate::ready::{Awaited, NotReady, is_true};
+use crate::ready::{NotReady, WaitConditions, is_true};
 use history::JobOutcome;
 pub use hooks::check_hook;
 
@@ -104,7 +104,7 @@ fn replace_if_needed(plan: &mut Plan<Object>, context: &Context) -> Result<()> {
         return Ok(());
     };
     let target = prior.location(api)?;
-    let claim = Claim::load(context);
+    let claim = OwnershipClaim::load(context);
     let wait = settle::awaited(&plan.planned);
 
     let outcome = match api.get(&target)? {
@@ -155,7 +155,7 @@ fn replace_if_needed(plan: &mut Plan<Object>, context: &Context) -> Result<()> {
 }
 
 /// The recorded Job, if pravo has never seen it satisfy the planned wait.
-fn unconfirmed_job(prior: &Object, planned: &Object, claim: &Claim) -> Option<Json> {
+fn unconfirmed_job(prior: &Object, planned: &Object, claim: &OwnershipClaim) -> Option<Json> {
     let wait = planned.wait.known()?;
     if !claim.must_wait && planned.wait == prior.wait {
         return None;
@@ -176,7 +176,7 @@ pub fn update_record(
     }
     let api = context.configuration;
     let target = prior.location(api)?;
-    let claim = Claim::load(context);
+    let claim = OwnershipClaim::load(context);
     let wait = settle::awaited(planned);
     let live = api.get(&target)?;
     if live
@@ -202,12 +202,12 @@ pub fn update_record(
                           again, use --replace. If it did succeed, remove wait.";
         settle::accept_outcome(&mut updated, &target, outcome, if_unknown, context)?;
     }
-    Claim::amend(context, |claim| claim.must_wait = false);
+    OwnershipClaim::amend(context, |claim| claim.must_wait = false);
     Ok(Some(updated))
 }
 
 /// Whether a Job that still exists has to be written or awaited like any other object.
-fn needs_apply(live: &Json, prior: &Object, wait: &Awaited, claim: &Claim) -> bool {
+fn needs_apply(live: &Json, prior: &Object, wait: &WaitConditions, claim: &OwnershipClaim) -> bool {
     let has_own_mark = claim.migration == Migration::Done && claim.previous_mark.is_none();
     let is_done = live["metadata"]["uid"].as_str() == prior.uid()
         && is_true(live, "Complete")

@@ -4,11 +4,11 @@
 use pravo_sdk::{Diagnostic, DiagnosticExt, Value};
 use serde_json::Value as Json;
 
-use crate::fields::managers::{Manager, fields_of};
+use crate::fields::managers::{FieldManager, fields_of};
 use crate::fields::set::FieldSet;
 use crate::fields::{defaults, step};
 use crate::kind::is_built_in;
-use crate::manifest::text;
+use crate::manifest::text_at;
 
 const SUMMARY: &str = "Removed fields stay in the object";
 
@@ -24,18 +24,18 @@ const POD_SPECS: [&[&str]; 4] = [
 const SERVICE_ACCOUNT: [&str; 2] = ["serviceAccountName", "serviceAccount"];
 
 /// The request bodies before and after a change, and the result of its dry run.
-pub struct Change<'a> {
+pub struct ManifestChange<'a> {
     pub old: &'a Json,
     pub new: &'a Json,
     pub answer: &'a Json,
-    pub managers: &'a [Manager],
+    pub managers: &'a [FieldManager],
     pub own: &'a str,
 }
 
-impl Change<'_> {
+impl ManifestChange<'_> {
     /// Returns a warning for each other manager that still owns removed fields.
     pub fn kept_by_managers(&self) -> Vec<Diagnostic> {
-        let warning = |other: &Manager| {
+        let warning = |other: &FieldManager| {
             let kept = other.fields.within(self.old).outside(self.new);
             if kept.is_empty() {
                 return None;
@@ -90,7 +90,7 @@ impl Change<'_> {
     }
 }
 
-/// The warning about the result of [`Change::kept_by_server`], unless that is empty.
+/// The warning about the result of [`ManifestChange::kept_by_server`], unless that is empty.
 pub fn server_warning(kept: &FieldSet) -> Option<Diagnostic> {
     let detail = format!(
         "The server keeps their values: {}. Set them to the values that you want, or use \
@@ -118,7 +118,7 @@ pub fn clear_service_account(before: &Value, body: &mut Json) {
     for place in POD_SPECS {
         let had_one = SERVICE_ACCOUNT
             .iter()
-            .any(|name| text(before, &[place, &[name]].concat()).is_some());
+            .any(|name| text_at(before, &[place, &[name]].concat()).is_some());
         if let Some(Json::Object(spec)) = body.pointer_mut(&format!("/{}", place.join("/")))
             && had_one
             && SERVICE_ACCOUNT

@@ -8,21 +8,21 @@ use std::collections::BTreeMap;
 use pravo_sdk::{Diagnostic, DiagnosticExt, Json as _, Plan, Value};
 use serde_json::Value as Json;
 
-use super::claim::Claim;
-use super::leftovers::Change;
-use super::plan::{refused, unchecked};
-use super::scaling::Scaling;
-use super::takeover::Takeover;
-use super::update::Update;
+use super::claim::OwnershipClaim;
+use super::leftovers::ManifestChange;
+use super::plan::{conclude_refused, mark_unchecked};
+use super::scaling::ScalingChange;
+use super::takeover::FieldTakeover;
+use super::update::UpdateRequest;
 use super::{Context, Object, ports};
-use crate::api::{Api, Target};
+use crate::api::{Api, ObjectTarget};
 use crate::body::body;
 use crate::error::{Error, Result};
-use crate::fields::conflict::Conflict;
-use crate::fields::managers::{Manager, fields_of, managers};
+use crate::fields::conflict::FieldConflict;
+use crate::fields::managers::{FieldManager, fields_of, managers};
 use crate::fields::set::FieldSet;
 use crate::fields::{placeholders, step};
-use crate::manifest::{self, is_core, part, stored};
+use crate::manifest::{self, is_core, stored_form, value_at};
 use crate::stand_ins::StandIns;
 use crate::{quantity, secrets};
 
@@ -94,7 +94,7 @@ fn check_namespace(
         error.filter(|error| error.missing().is_some())
     });
     if let Some(error) = missing {
-        refused(plan, context, None, error);
+        conclude_refused(plan, context, None, error);
     }
 }
 
@@ -112,7 +112,7 @@ fn check_ports(plan: &mut Plan<Object>, context: &Context) {
     let Ok(target) = planned.location(api) else {
         return;
     };
-    let replaced = Claim::load(context).id;
+    let replaced = OwnershipClaim::load(context).id;
     let holder = ports::holder(planned, &target, api).map(|holder| holder.to_string());
     let Some(holder) = holder.filter(|holder| *holder != replaced) else {
         return;
@@ -123,7 +123,7 @@ fn check_ports(plan: &mut Plan<Object>, context: &Context) {
         format!("{holder} has a port or an address that it asks for. Choose another one."),
     );
     plan.diagnostics.push(warning.at_attribute("prerequisite"));
-    unchecked(plan, &format!("{holder} still has its port or address"));
+    mark_unchecked(plan, &format!("{holder} still has its port or address"));
     plan.planned.prerequisite = holder.into();
 }
 
@@ -147,7 +147,7 @@ fn check_sensitive_paths(plan: &mut Plan<Object>) {
 
 /// The object that an update changes. Fields may move between versions, so there is nothing to
 /// compare if the version changes.
-fn comparable_object(plan: &Plan<Object>, api: &Api) -> Option<Target> {
+fn comparable_object(plan: &Plan<Object>, api: &Api) -> Option<ObjectTarget> {
     let target = plan.prior.as_ref()?.location(api).ok()?;
     (target.kind.api_version == plan.planned.field(&["apiVersion"])).then_some(target)
 }
@@ -157,7 +157,7 @@ fn comparable_object(plan: &Plan<Object>, api: &Api) -> Option<Target> {
 fn check_update(
     plan: &mut Plan<Object>,
     context: &Context,
-    target: &Target,
+    target: &ObjectTarget,
     live: &Json,
 ) -> Result<()> {
     let Some(prior) = &plan.prior else {
@@ -196,11 +196,11 @@ struct LocalUpdate<'a> {
     before: Value,
     /// The request body for the recorded manifest.
     old_body: Json,
-    update: Update<'a>,
+    update: UpdateRequest<'a>,
     stand_ins: StandIns,
-    takeover: Takeover,
+    takeover: FieldTakeover,
     /// The managers once the takeover has moved fields to pravo's.
-    managers: Vec<Manager>,
+    managers: Vec<FieldManager>,
     /// The fields that the server removes if the manifest leaves them out.
     owned_alone: FieldSet,
 }
@@ -209,26 +209,26 @@ impl<'a> LocalUpdate<'a> {
     fn new(
         prior: &Object,
         planned: &'a Object,
-        target: &Target,
+        target: &ObjectTarget,
         live: &'a Json,
         context: &Context<'a>,
     ) -> Result<Self> {
         let api = context.configuration;
-        let claim = Claim::load(context);
+        let claim = OwnershipClaim::load(context);
         let stand_ins = StandIns::new(&planned.manifest, [&prior.manifest, &prior.object]);
         let filled = Object {
             manifest: stand_ins.manifest.clone(),
             ..planned.clone()
         };
-        let update = Update::new(&prior.manifest, &filled, target, &claim.mark, api)?;
-        let takeover = if Takeover::is_possible(&filled, &claim, api) {
-            Takeover::new(prior, &filled, &claim, &update, live)?
+        let update = UpdateRequest::new(&prior.manifest, &filled, target, &claim.mark, api)?;
+        let takeover = if FieldTakeover::is_possible(&filled, &claim, api) {
+            FieldTakeover::new(prior, &filled, &claim, &update, live)?
         } else {
-            Takeover::default()
+            FieldTakeover::default()
         };
 
         let managers = takeover.managers_after(live, &update.manager);
-        let (own, others): (Vec<&Manager>, Vec<&Manager>) = managers
+        let (own, others): (Vec<&FieldManager>, Vec<&FieldManager>) = managers
             .iter()
             .partition(|manager| manager.is(&update.manager));
         let mut owned = fields_of(own);
@@ -238,7 +238,7 @@ impl<'a> LocalUpdate<'a> {
         Ok(Self {
             manifest: &planned.manifest,
             live,
-            before: stored(live.clone())?,
+            before: stored_form(live.clone())?,
             // A recorded manifest that drift has made invalid has nothing to compare.
             old_body: body(&prior.manifest, &claim.mark).unwrap_or_default(),
             update,
@@ -251,12 +251,12 @@ impl<'a> LocalUpdate<'a> {
 
     /// The value of a scalar field after the update. It is null if the field gets its default.
     fn value_after(&self, fields: &[&str]) -> Value {
-        let configured = part(self.manifest, fields);
+        let configured = value_at(self.manifest, fields);
         let path: Vec<_> = fields.iter().copied().map(step::field).collect();
         if !configured.is_null() || self.owned_alone.follow(&path).is_member() {
             configured.clone()
         } else {
-            part(&self.before, fields).clone()
+            value_at(&self.before, fields).clone()
         }
     }
 
@@ -267,12 +267,12 @@ impl<'a> LocalUpdate<'a> {
             && self.old_body["spec"]["clusterIP"] == "None"
             && self.live["spec"]["clusterIP"] == "None"
             && self.value_after(&CLUSTER_IP).is_null()
-            && part(self.manifest, &["spec", "clusterIPs"]).is_null()
+            && value_at(self.manifest, &["spec", "clusterIPs"]).is_null()
             && (service_type.is_null() || service_type.as_str() == Some("ClusterIP"))
     }
 
     fn kept_by_managers(&self) -> Vec<Diagnostic> {
-        let change = Change {
+        let change = ManifestChange {
             old: &self.old_body,
             new: &self.update.body,
             answer: self.live,
@@ -297,7 +297,7 @@ impl<'a> LocalUpdate<'a> {
             ("spec", spec),
         ]);
 
-        let scaling = Scaling {
+        let scaling = ScalingChange {
             id: &self.update.target.id,
             before: &self.before,
             after: &after,
@@ -308,7 +308,7 @@ impl<'a> LocalUpdate<'a> {
     }
 
     /// The fields of other managers that the update changes or removes.
-    fn conflicts(&self) -> Vec<Conflict> {
+    fn conflicts(&self) -> Vec<FieldConflict> {
         let filled_in = placeholders::filled(&self.update.body, self.live);
         let mut conflicts = self.takeover.conflicts.clone();
         for manager in managers(self.live) {
@@ -319,7 +319,7 @@ impl<'a> LocalUpdate<'a> {
                 node.is_whole() && self.changes_value(path) && !is_from_string_data(&manager, path)
             });
             for path in changed.paths() {
-                let conflict = Conflict::new(&manager, step::describe(&path));
+                let conflict = FieldConflict::new(&manager, step::describe(&path));
                 if !self.takeover.settles(&conflict) && !self.stand_ins.touches(&conflict.field) {
                     conflicts.push(conflict);
                 }
@@ -350,6 +350,6 @@ fn amount(value: &Json) -> Option<i128> {
 }
 
 /// The server does not give a manager the keys of `data` that it made from its `stringData`.
-fn is_from_string_data(manager: &Manager, path: &[&str]) -> bool {
+fn is_from_string_data(manager: &FieldManager, path: &[&str]) -> bool {
     matches!(path, ["f:data", key] if manager.fields.follow(&["f:stringData", *key]).is_member())
 }

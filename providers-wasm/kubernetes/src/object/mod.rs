@@ -33,15 +33,15 @@ use pravo_sdk::{
     validators,
 };
 
-use crate::api::{Api, Target};
+use crate::api::{Api, ObjectTarget};
 use crate::error::{self, Error};
 use crate::field_path;
-use crate::fields::added::Detection;
-use crate::fields::conflict::Conflict;
-use crate::id::Id;
+use crate::fields::added::AddedFieldDetection;
+use crate::fields::conflict::FieldConflict;
+use crate::id::ObjectId;
 use crate::kind::Kind;
-use crate::manifest::{contents, is_core, text};
-use crate::ready::{Awaited, ROLLED_OUT};
+use crate::manifest::{contents, is_core, text_at};
+use crate::ready::{KINDS_WITH_ROLLOUT, WaitConditions};
 use crate::secrets::{self, check_sensitive};
 use crate::validate::validate;
 
@@ -70,7 +70,7 @@ pub struct Object {
     ignore_managers: Attr<Vec<String>>,
     /// What the apply waits for.
     #[pravo(optional)]
-    wait: Attr<Awaited>,
+    wait: Attr<WaitConditions>,
     /// How long to wait for `wait` to be satisfied, and for a deletion to finish. Defaults to
     /// `10m`.
     #[pravo(optional, validate = |text: &String| timeout(text).map(drop))]
@@ -129,15 +129,15 @@ fn timeout(text: &str) -> std::result::Result<Duration, Problem> {
 impl Object {
     /// The string at a path in the manifest, or `""` if there is none.
     fn field(&self, fields: &[&str]) -> &str {
-        text(&self.manifest, fields).unwrap_or_default()
+        text_at(&self.manifest, fields).unwrap_or_default()
     }
 
-    fn parsed_id(&self) -> Option<Id> {
-        Id::parse(self.id.known()?)
+    fn parsed_id(&self) -> Option<ObjectId> {
+        ObjectId::parse(self.id.known()?)
     }
 
     fn uid(&self) -> Option<&str> {
-        text(&self.object, &["metadata", "uid"])
+        text_at(&self.object, &["metadata", "uid"])
     }
 
     fn has_secret_values(&self) -> bool {
@@ -156,8 +156,8 @@ impl Object {
     }
 
     /// Conflicts in the form of the attribute `conflicts`.
-    fn list_conflicts(&self, prior: &Self, conflicts: &[Conflict]) -> Vec<String> {
-        let lines: Vec<_> = conflicts.iter().map(Conflict::to_string).collect();
+    fn list_conflicts(&self, prior: &Self, conflicts: &[FieldConflict]) -> Vec<String> {
+        let lines: Vec<_> = conflicts.iter().map(FieldConflict::to_string).collect();
         let unique: BTreeSet<_> = prior
             .redact(&self.redact(&lines.join("\n")))
             .lines()
@@ -168,7 +168,7 @@ impl Object {
 
     /// Whether an apply may take over the conflicting fields. Without `force`, it only takes over
     /// those that its plan has listed.
-    fn may_force(&self, prior: &Self, conflicts: &[Conflict]) -> bool {
+    fn may_force(&self, prior: &Self, conflicts: &[FieldConflict]) -> bool {
         let planned: BTreeSet<_> = self.conflicts.known().into_iter().flatten().collect();
         conflicts.is_empty()
             || self.is_forced()
@@ -179,8 +179,8 @@ impl Object {
     }
 
     /// The provider's settings for added fields, combined with the resource's.
-    fn detection(&self, api: &Api) -> Detection {
-        Detection {
+    fn detection(&self, api: &Api) -> AddedFieldDetection {
+        AddedFieldDetection {
             is_enabled: self
                 .detect_added_fields
                 .known()
@@ -205,7 +205,7 @@ impl Object {
 
     /// Where to apply the manifest. If it has no namespace, it stays in that of `before`, even if
     /// the context's namespace has changed.
-    fn destination(&self, api: &Api, before: Option<Id>) -> error::Result<Target> {
+    fn destination(&self, api: &Api, before: Option<ObjectId>) -> error::Result<ObjectTarget> {
         Ok(self.target(
             api.kind_to_apply(self.field(&["apiVersion"]), self.field(&["kind"]))?,
             api,
@@ -214,7 +214,11 @@ impl Object {
     }
 
     /// Like [`Self::destination`], but uses another API version if the manifest's lacks the kind.
-    fn destination_in_any_version(&self, api: &Api, before: Option<Id>) -> error::Result<Target> {
+    fn destination_in_any_version(
+        &self,
+        api: &Api,
+        before: Option<ObjectId>,
+    ) -> error::Result<ObjectTarget> {
         Ok(self.target(
             api.kind_in_any_version(self.field(&["apiVersion"]), self.field(&["kind"]))?,
             api,
@@ -222,18 +226,18 @@ impl Object {
         ))
     }
 
-    fn target(&self, kind: Kind, api: &Api, before: Option<Id>) -> Target {
+    fn target(&self, kind: Kind, api: &Api, before: Option<ObjectId>) -> ObjectTarget {
         let before = before.and_then(|id| id.namespace);
         api.target(
             kind,
-            text(&self.manifest, &["metadata", "namespace"]).or(before.as_deref()),
+            text_at(&self.manifest, &["metadata", "namespace"]).or(before.as_deref()),
             self.field(&["metadata", "name"]),
         )
     }
 
     /// Where the recorded object is. An interrupted create has no id if it was planned before its
     /// kind existed.
-    fn location(&self, api: &Api) -> error::Result<Target> {
+    fn location(&self, api: &Api) -> error::Result<ObjectTarget> {
         let Some(id) = self.parsed_id() else {
             return self.destination_in_any_version(api, None);
         };
@@ -265,7 +269,7 @@ impl Object {
             &["metadata", "namespace"],
             &["metadata", "name"],
         ]
-        .map(|fields| text(&self.manifest, fields));
+        .map(|fields| text_at(&self.manifest, fields));
         self.id
             .known()
             .cloned()
@@ -391,9 +395,9 @@ impl Resource for Object {
             .wait
             .known()
             .is_some_and(|wait| wait.rollout == Attr::from(true));
-        if let Some(kind) = text(&config.manifest, &["kind"])
+        if let Some(kind) = text_at(&config.manifest, &["kind"])
             && awaits_rollout
-            && !ROLLED_OUT.contains(&kind)
+            && !KINDS_WITH_ROLLOUT.contains(&kind)
         {
             diagnostics.push(
                 Diagnostic::error(
@@ -420,7 +424,7 @@ impl Resource for Object {
     }
 
     fn create(planned: Self, context: &Context) -> Result<Self> {
-        apply::run(planned, apply::Mode::Create, context)
+        apply::run(planned, apply::ApplyMode::Create, context)
     }
 
     fn update(prior: Self, planned: Self, context: &Context) -> Result<Self> {
@@ -434,7 +438,11 @@ impl Resource for Object {
         if let Some(updated) = finished_job {
             return Ok(updated);
         }
-        apply::run(planned, apply::Mode::Update { prior: &prior }, context)
+        apply::run(
+            planned,
+            apply::ApplyMode::UpdateRequest { prior: &prior },
+            context,
+        )
     }
 
     fn delete(recorded: Self, context: &Context) -> Result<()> {

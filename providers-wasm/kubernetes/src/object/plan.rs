@@ -7,20 +7,20 @@ use pravo_sdk::schema::pattern_steps;
 use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Plan, Value};
 use serde_json::Value as Json;
 
-use super::apply::creation;
-use super::claim::Claim;
-use super::plan_update::Planner;
-use super::takeover::Takeover;
-use super::update::Update;
+use super::apply::create_request;
+use super::claim::OwnershipClaim;
+use super::plan_update::UpdatePlanner;
+use super::takeover::FieldTakeover;
+use super::update::UpdateRequest;
 use super::{
     Context, Object, dropped_versions, import, jobs, local_checks, ports, replace, settle,
 };
-use crate::api::{self, Target};
+use crate::api::{self, ObjectTarget};
 use crate::error::{Error, Result};
 use crate::field_path;
 use crate::forecast::{forecast, forget};
 use crate::id::group_of;
-use crate::manifest::{NAMING, all_of_kind, is_terminating, part, stored};
+use crate::manifest::{NAMING_FIELDS, all_of_kind, is_terminating, stored_form, value_at};
 use crate::mark::is_made_by;
 use crate::refusal::Status;
 use crate::secrets;
@@ -31,9 +31,9 @@ const CORRECTIONS: usize = 4;
 
 /// A dry run that has been prepared.
 struct DryRun<'a> {
-    target: Target,
+    target: ObjectTarget,
     /// `None` for a create.
-    update: Option<Update<'a>>,
+    update: Option<UpdateRequest<'a>>,
     /// Whether the plan needs the live object too.
     reads: bool,
     stand_ins: StandIns,
@@ -43,13 +43,13 @@ struct DryRun<'a> {
 pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
     for (plan, context) in &mut plans {
         if plan.prior.as_ref().is_some_and(|prior| {
-            import::needs_update(prior, context) || Claim::load(context).must_wait
+            import::needs_update(prior, context) || OwnershipClaim::load(context).must_wait
         }) {
             plan.planned.object = Value::Unknown;
         }
         plan.diagnostics
             .0
-            .extend(other_namespace(plan, &context.configuration.namespace));
+            .extend(namespace_warning(plan, &context.configuration.namespace));
     }
 
     // The SDK leaves `object` known if nothing changes.
@@ -58,7 +58,7 @@ pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
         return;
     };
 
-    first.configuration.discovered.forget_failures();
+    first.configuration.discovered.mark_outdated();
     dry_run_all(&mut plans);
     check_names(&mut plans);
     for (plan, context) in plans {
@@ -70,7 +70,7 @@ pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
 
 /// Warns that an object whose manifest has no namespace does not follow a new default. The host
 /// shows identical warnings once.
-fn other_namespace(plan: &Plan<Object>, default: &str) -> Option<Diagnostic> {
+fn namespace_warning(plan: &Plan<Object>, default: &str) -> Option<Diagnostic> {
     let namespace = plan
         .prior
         .as_ref()?
@@ -82,7 +82,7 @@ fn other_namespace(plan: &Plan<Object>, default: &str) -> Option<Diagnostic> {
     let summary = format!(
         "Some objects are in the namespace {namespace}, but the provider's namespace is {default}"
     );
-    part(&plan.planned.manifest, &["metadata", "namespace"])
+    value_at(&plan.planned.manifest, &["metadata", "namespace"])
         .is_null()
         .then(|| Diagnostic::warning(summary, detail))
 }
@@ -109,7 +109,7 @@ fn dry_run_all(plans: &mut [(&mut Plan<Object>, &Context)]) {
                 asked.push((index, plan, context, dry_run));
             }
             Ok(None) => {}
-            Err(error) => refused(plan, context, None, &error),
+            Err(error) => conclude_refused(plan, context, None, &error),
         }
     }
 
@@ -137,7 +137,7 @@ fn dry_run_all(plans: &mut [(&mut Plan<Object>, &Context)]) {
                 accepted.insert(index);
             }
             Ok(false) => {}
-            Err(error) => refused(plan, context, Some(&target), &error),
+            Err(error) => conclude_refused(plan, context, Some(&target), &error),
         }
     }
 
@@ -165,12 +165,12 @@ fn check_names(plans: &mut [(&mut Plan<Object>, &Context)]) {
             .prerequisite
             .known()
             .is_some_and(|id| id.starts_with("Namespace/"));
-        let replaced = Claim::load(context);
+        let replaced = OwnershipClaim::load(context);
         if !is_unchecked_create
             || lacks_namespace
-            || NAMING
+            || NAMING_FIELDS
                 .iter()
-                .any(|fields| part(&plan.planned.manifest, fields).is_unknown())
+                .any(|fields| value_at(&plan.planned.manifest, fields).is_unknown())
         {
             continue;
         }
@@ -218,7 +218,7 @@ fn check_names(plans: &mut [(&mut Plan<Object>, &Context)]) {
 }
 
 /// Notes in the plan why the server has not checked the object.
-pub fn unchecked(plan: &mut Plan<Object>, reason: &str) {
+pub fn mark_unchecked(plan: &mut Plan<Object>, reason: &str) {
     plan.planned.unchecked = format!("the server has not checked this: {reason}").into();
 }
 
@@ -229,7 +229,7 @@ fn prepare<'a>(
     context: &Context<'a>,
 ) -> Result<Option<(DryRun<'a>, Request)>> {
     let api = context.configuration;
-    let claim = Claim::load(context);
+    let claim = OwnershipClaim::load(context);
     if let Some(prior) = &plan.prior
         && let Some(before) = prior.parsed_id()
     {
@@ -244,8 +244,8 @@ fn prepare<'a>(
     }
 
     let manifest = &plan.planned.manifest;
-    let is_open = |fields: &[&str]| part(manifest, fields).is_unknown();
-    let is_named = !NAMING.into_iter().any(is_open);
+    let is_open = |fields: &[&str]| value_at(manifest, fields).is_unknown();
+    let is_named = !NAMING_FIELDS.into_iter().any(is_open);
     let has_kind = plan.prior.is_some() || !is_open(&["apiVersion"]) && !is_open(&["kind"]);
     if is_named {
         let target = plan.planned.destination(api, claim.predecessor())?;
@@ -254,7 +254,7 @@ fn prepare<'a>(
 
     let manifest = &plan.planned.manifest;
     if !has_kind || manifest.is_unknown() || !plan.planned.has_known_settings() {
-        unchecked(plan, "a part of it is not known yet");
+        mark_unchecked(plan, "a part of it is not known yet");
         replace_without_server(plan, context)?;
         return Ok(None);
     }
@@ -285,7 +285,7 @@ impl<'a> DryRun<'a> {
         stand_ins: StandIns,
     ) -> Result<(Self, Request)> {
         let api = context.configuration;
-        let claim = Claim::load(context);
+        let claim = OwnershipClaim::load(context);
         let filled = (!stand_ins.is_empty()).then(|| Object {
             manifest: stand_ins.manifest.clone(),
             ..plan.planned.clone()
@@ -295,15 +295,15 @@ impl<'a> DryRun<'a> {
         let update = plan
             .prior
             .as_ref()
-            .map(|prior| Update::new(&prior.manifest, planned, &target, &claim.mark, api))
+            .map(|prior| UpdateRequest::new(&prior.manifest, planned, &target, &claim.mark, api))
             .transpose()?
-            .map(Update::dry_run);
+            .map(UpdateRequest::dry_run);
         let request = match &update {
             Some(update) => update.request(false),
-            None => creation(planned, &target, api)?.query("dryRun", "All"),
+            None => create_request(planned, &target, api)?.query("dryRun", "All"),
         };
         let dry_run = Self {
-            reads: update.is_some() && Takeover::is_possible(planned, &claim, api),
+            reads: update.is_some() && FieldTakeover::is_possible(planned, &claim, api),
             target,
             update,
             stand_ins,
@@ -332,8 +332,15 @@ fn conclude(
     };
     // The planner borrows the plan mutably, so the prior object is taken out meanwhile.
     let prior = plan.prior.take().unwrap_or_default();
-    let concluded = Planner::new(plan, &prior, Claim::load(context), update, live, &stand_ins)
-        .and_then(|planner| planner.conclude(outcome));
+    let concluded = UpdatePlanner::new(
+        plan,
+        &prior,
+        OwnershipClaim::load(context),
+        update,
+        live,
+        &stand_ins,
+    )
+    .and_then(|planner| planner.conclude(outcome));
     plan.prior = Some(prior);
     concluded
 }
@@ -372,8 +379,8 @@ fn conclude_with_stand_ins<'a>(
 
     // An object in an unknown namespace was tried in the default namespace, which may be missing or
     // closed to this user.
-    let is_elsewhere =
-        plan.prior.is_none() && part(&planned.manifest, &["metadata", "namespace"]).is_unknown();
+    let is_elsewhere = plan.prior.is_none()
+        && value_at(&planned.manifest, &["metadata", "namespace"]).is_unknown();
     concluded.or_else(|error| match error.code() {
         Some(403 | 404) if is_elsewhere => Ok(()),
         _ => Err(error),
@@ -384,7 +391,7 @@ fn conclude_with_stand_ins<'a>(
             .to_owned()
             .into();
     } else if planned.unchecked.known().is_none() {
-        unchecked(plan, "a part of it is not known yet");
+        mark_unchecked(plan, "a part of it is not known yet");
     }
     if let Some(prior) = &plan.prior
         && was_accepted
@@ -399,8 +406,11 @@ fn conclude_with_stand_ins<'a>(
 
 fn replace_without_server(plan: &mut Plan<Object>, context: &Context) -> Result<()> {
     if let Some(prior) = &plan.prior {
-        plan.replace =
-            replace::without_server(prior, &plan.planned.manifest, &Claim::load(context))?;
+        plan.replace = replace::without_server(
+            prior,
+            &plan.planned.manifest,
+            &OwnershipClaim::load(context),
+        )?;
     }
     Ok(())
 }
@@ -408,7 +418,7 @@ fn replace_without_server(plan: &mut Plan<Object>, context: &Context) -> Result<
 /// Plans for a user who may read the object, but not write it.
 fn conclude_read_only(plan: &mut Plan<Object>, context: &Context) -> Result<()> {
     let api = context.configuration;
-    unchecked(plan, "this user may not write it");
+    mark_unchecked(plan, "this user may not write it");
     // This has the host plan the step again during the apply.
     plan.planned.conflicts = Attr::Unknown;
     // The host shows identical warnings once.
@@ -428,7 +438,7 @@ fn conclude_read_only(plan: &mut Plan<Object>, context: &Context) -> Result<()> 
 fn conclude_create(
     plan: &mut Plan<Object>,
     context: &Context,
-    target: &Target,
+    target: &ObjectTarget,
     stand_ins: &StandIns,
     outcome: http::Result<Response>,
 ) -> Result<()> {
@@ -438,21 +448,21 @@ fn conclude_create(
         plan.diagnostics.0.extend(plan.planned.warnings(warnings));
     }
     match api::object(outcome) {
-        Ok(answer) => expect(plan, stored(answer)?, &Value::Null),
+        Ok(answer) => plan_from_dry_run(plan, stored_form(answer)?, &Value::Null),
         Err(error) if error.code() == Some(409) => {
-            unchecked(plan, "an earlier object of this root still has its name")
+            mark_unchecked(plan, "an earlier object of this root still has its name")
         }
         Err(error) => {
             let error =
                 replace::behind_allocation(error, &plan.planned, target, context.configuration);
-            return stand_ins.screen(error).map_or(Ok(()), Err);
+            return stand_ins.without_blamed(error).map_or(Ok(()), Err);
         }
     }
     Ok(())
 }
 
 /// Plans `object` from the result of a dry run. `prior` is null for a new object.
-pub fn expect(plan: &mut Plan<Object>, answer: Value, prior: &Value) {
+pub fn plan_from_dry_run(plan: &mut Plan<Object>, answer: Value, prior: &Value) {
     let planned = &mut plan.planned;
     planned.object = forecast(answer, &planned.manifest, prior);
     // A stand-in may lack the fields of the real value.
@@ -477,10 +487,15 @@ pub fn expect(plan: &mut Plan<Object>, answer: Value, prior: &Value) {
 
 /// Completes a plan whose dry run failed with `error`. If the apply may still succeed, for example
 /// once a missing namespace exists, marks the plan as unchecked. Otherwise reports the error.
-pub fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Target>, error: &Error) {
+pub fn conclude_refused(
+    plan: &mut Plan<Object>,
+    context: &Context,
+    target: Option<&ObjectTarget>,
+    error: &Error,
+) {
     if error.status().is_some_and(Status::is_write_denied) {
         if let Err(error) = conclude_read_only(plan, context) {
-            refused(plan, context, target, &error);
+            conclude_refused(plan, context, target, &error);
         }
         return;
     }
@@ -489,20 +504,20 @@ pub fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Targe
         && dropped_versions::may_explain(error, target)
         && dropped_versions::needs_repair(target, context.configuration)
     {
-        return unchecked(
+        return mark_unchecked(
             plan,
             "its managedFields name a version that is no longer served, which the apply repairs",
         );
     }
 
-    let is_replacement = plan.prior.is_none() && !Claim::load(context).id.is_empty();
+    let is_replacement = plan.prior.is_none() && !OwnershipClaim::load(context).id.is_empty();
     if let Some(status) = error.status()
         && is_replacement
         && status.is_about_allocation()
     {
         plan.diagnostics
             .push(replace::allocation_warning(&plan.planned, status));
-        return unchecked(plan, "the object that it replaces is still there");
+        return mark_unchecked(plan, "the object that it replaces is still there");
     }
 
     if let Some(missing) = error.missing() {
@@ -524,13 +539,13 @@ pub fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Targe
             );
             plan.diagnostics.push(
                 Diagnostic::warning(
-                    format!("Cannot replace {}", Claim::load(context).id),
+                    format!("Cannot replace {}", OwnershipClaim::load(context).id),
                     detail,
                 )
                 .at_attribute("prerequisite"),
             );
         }
-        return unchecked(plan, &format!("{missing} does not exist yet"));
+        return mark_unchecked(plan, &format!("{missing} does not exist yet"));
     }
 
     let Diagnostic {
@@ -547,7 +562,7 @@ pub fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Targe
         // Only the host knows whether this plan changes that object. If not, it turns the warning
         // into an error.
         Some((id, reason)) => {
-            unchecked(plan, &reason);
+            mark_unchecked(plan, &reason);
             plan.planned.prerequisite = id.into();
             plan.diagnostics.push(
                 Diagnostic::warning(summary, detail).at(field_path::below("prerequisite", path)),
@@ -562,7 +577,7 @@ pub fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Targe
 /// The ID of an object that has to change before the server accepts this one, and the reason.
 fn obstacle(
     planned: &Object,
-    target: &Target,
+    target: &ObjectTarget,
     error: &Error,
     context: &Context,
 ) -> Option<(String, String)> {

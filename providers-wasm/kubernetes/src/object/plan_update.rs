@@ -4,53 +4,53 @@ use pravo_sdk::http::{self, Response};
 use pravo_sdk::{Diagnostic, DiagnosticExt, Json as _, Object as _, Plan, Value};
 use serde_json::Value as Json;
 
-use super::claim::{Claim, Migration};
-use super::leftovers::{self, Change};
-use super::plan::{expect, unchecked};
-use super::scaling::Scaling;
-use super::takeover::{Takeover, with_managers};
-use super::update::Update;
+use super::claim::{Migration, OwnershipClaim};
+use super::leftovers::{self, ManifestChange};
+use super::plan::{mark_unchecked, plan_from_dry_run};
+use super::scaling::ScalingChange;
+use super::takeover::{FieldTakeover, with_managers};
+use super::update::UpdateRequest;
 use super::{Object, replace, stale};
 use crate::body::body;
 use crate::error::{Error, Result};
-use crate::fields::conflict::Conflict;
+use crate::fields::conflict::FieldConflict;
 use crate::fields::managers::{fields_of, managers};
 use crate::fields::set::FieldSet;
 use crate::fields::step;
 use crate::kind::is_built_in;
-use crate::manifest::{self, stored};
+use crate::manifest::{self, stored_form};
 use crate::refusal::Status;
 use crate::stand_ins::StandIns;
 
-pub struct Planner<'a> {
+pub struct UpdatePlanner<'a> {
     plan: &'a mut Plan<Object>,
     prior: &'a Object,
-    claim: Claim,
-    update: Update<'a>,
-    takeover: Takeover,
+    claim: OwnershipClaim,
+    update: UpdateRequest<'a>,
+    takeover: FieldTakeover,
     /// The stand-ins in the planned manifest.
     stand_ins: &'a StandIns,
 }
 
-impl<'a> Planner<'a> {
-    /// `live` is the object, if [`Takeover::is_possible`].
+impl<'a> UpdatePlanner<'a> {
+    /// `live` is the object, if [`FieldTakeover::is_possible`].
     pub fn new(
         plan: &'a mut Plan<Object>,
         prior: &'a Object,
-        claim: Claim,
-        update: Update<'a>,
+        claim: OwnershipClaim,
+        update: UpdateRequest<'a>,
         live: Option<Json>,
         stand_ins: &'a StandIns,
     ) -> Result<Self> {
         let takeover = match live {
-            Some(live) => Takeover::new(
+            Some(live) => FieldTakeover::new(
                 prior,
                 &plan.planned,
                 &claim,
                 &update,
                 &with_managers(live, &update.target, update.api)?,
             )?,
-            None => Takeover::default(),
+            None => FieldTakeover::default(),
         };
         Ok(Self {
             plan,
@@ -86,7 +86,7 @@ impl<'a> Planner<'a> {
         match outcome {
             Ok(answer) => self.accepted(answer, conflicts.is_empty())?,
             Err(Error::Status(refusal)) => {
-                if let Some(refusal) = self.stand_ins.screen_refusal(refusal) {
+                if let Some(refusal) = self.stand_ins.refusal_without_blamed(refusal) {
                     self.refused(refusal)?;
                 }
             }
@@ -110,7 +110,7 @@ impl<'a> Planner<'a> {
 
     /// Lists `conflicts` in the plan, with a warning. The host turns the warning into an error
     /// unless the operator passed `--force-conflicts`.
-    fn report(&mut self, conflicts: Vec<Conflict>) {
+    fn report(&mut self, conflicts: Vec<FieldConflict>) {
         self.plan.planned.conflicts = self
             .plan
             .planned
@@ -127,7 +127,7 @@ impl<'a> Planner<'a> {
 
     /// Dry-runs the planned manifest as a new object with another name.
     fn copy(&self) -> Result<Json> {
-        replace::copy(&self.plan.planned, self.update.api)
+        replace::dry_run_as_new(&self.plan.planned, self.update.api)
     }
 
     /// Completes the plan from `answer`, the result of an accepted dry run. `is_uncontested` says
@@ -152,7 +152,7 @@ impl<'a> Planner<'a> {
         let old = body(&self.prior.manifest, &self.claim.mark).unwrap_or_default();
         let new = body(&self.plan.planned.manifest, &self.claim.mark)?;
         let managers = self.takeover.managers_after(&answer, &self.update.manager);
-        let change = Change {
+        let change = ManifestChange {
             old: &old,
             new: &new,
             answer: &answer,
@@ -175,7 +175,7 @@ impl<'a> Planner<'a> {
             .collect();
 
         // An imported object needs no update if the manifest only spells it differently.
-        let answer = stored(answer)?;
+        let answer = stored_form(answer)?;
         if self.claim.migration == Migration::Pending
             && self.stand_ins.is_empty()
             && self.claim.previous_mark.is_none()
@@ -190,7 +190,7 @@ impl<'a> Planner<'a> {
         for warning in warnings {
             self.warn(warning);
         }
-        let scaling = Scaling {
+        let scaling = ScalingChange {
             id: &self.update.target.id,
             before: &self.prior.object,
             after: &answer,
@@ -198,7 +198,7 @@ impl<'a> Planner<'a> {
             orphans: false,
         };
         self.plan.diagnostics.0.extend(scaling.check());
-        expect(self.plan, answer, &self.prior.object);
+        plan_from_dry_run(self.plan, answer, &self.prior.object);
         Ok(())
     }
 
@@ -245,7 +245,7 @@ impl<'a> Planner<'a> {
             .err()?
             .status()?
             .only_immutable()
-            .and_then(|refusal| self.stand_ins.screen_refusal(refusal))
+            .and_then(|refusal| self.stand_ins.refusal_without_blamed(refusal))
     }
 
     /// Completes the plan after the server refused the dry run. Plans a replacement, leaves the
@@ -259,7 +259,7 @@ impl<'a> Planner<'a> {
             .or_else(|| self.immutable_removals())
         {
             Some(immutable) => self.replace(&immutable)?,
-            None => unchecked(
+            None => mark_unchecked(
                 self.plan,
                 "old fields have to be removed first, but it accepts the manifest for a new object",
             ),
@@ -279,7 +279,7 @@ impl<'a> Planner<'a> {
             // If a new object is refused only for its stand-ins, the known values are valid.
             Err(error) => {
                 let names_fields = error.status().is_some_and(Status::names_fields);
-                return Ok(names_fields && self.stand_ins.screen(error).is_none());
+                return Ok(names_fields && self.stand_ins.without_blamed(error).is_none());
             }
         };
         let Some(live) = self.update.api.get(&self.update.target)? else {

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use serde_json::Value as Json;
 
 use crate::api::Api;
-use crate::ready::{ROLLED_OUT, condition, is_true};
+use crate::ready::{KINDS_WITH_ROLLOUT, condition, is_true};
 
 const REASONS_SHOWN: usize = 5;
 const NAMES_SHOWN: usize = 3;
@@ -85,7 +85,7 @@ fn list(names: &[&str]) -> String {
 
 fn has_pods(live: &Json) -> bool {
     let kind = live["kind"].as_str().unwrap_or_default();
-    ROLLED_OUT.contains(&kind) || ["Job", "Pod", "ReplicaSet"].contains(&kind)
+    KINDS_WITH_ROLLOUT.contains(&kind) || ["Job", "Pod", "ReplicaSet"].contains(&kind)
 }
 
 /// The Pods that belong to `live`, or `live` itself if it is a Pod.

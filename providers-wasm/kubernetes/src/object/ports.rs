@@ -4,11 +4,11 @@ use pravo_sdk::Json as _;
 use serde_json::Value as Json;
 
 use super::Object;
-use crate::api::{Api, Target};
-use crate::id::Id;
+use crate::api::{Api, ObjectTarget};
+use crate::id::ObjectId;
 
 /// Another Service that has something that the planned one asks for, if the user can see it.
-pub fn holder(planned: &Object, target: &Target, api: &Api) -> Option<Id> {
+pub fn holder(planned: &Object, target: &ObjectTarget, api: &Api) -> Option<ObjectId> {
     let manifest = planned.manifest.to_json().ok()?;
     let list = |namespace| api.list(&target.kind, namespace, "", "");
     let services = list(None)
@@ -20,7 +20,7 @@ pub fn holder(planned: &Object, target: &Target, api: &Api) -> Option<Id> {
             allocated(service).any(|held| allocated(&manifest).any(|wanted| wanted == held))
         })
         .filter_map(|service| {
-            Some(Id {
+            Some(ObjectId {
                 namespace: Some(service["metadata"]["namespace"].as_str()?.to_owned()),
                 name: service["metadata"]["name"].as_str()?.to_owned(),
                 ..target.id.clone()

@@ -10,11 +10,11 @@ use crate::api::Api;
 use crate::error::{Error, Result};
 
 /// How long an object waits for its kind, its namespace or a webhook.
-const PREREQUISITES: Duration = Duration::from_mins(1);
+const PREREQUISITE_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// How long an object waits once the apply has given up on a different prerequisite, and is going
 /// to fail anyway.
-const AFTER_A_FAILURE: Duration = Duration::from_secs(10);
+const TIMEOUT_AFTER_FAILURE: Duration = Duration::from_secs(10);
 
 /// How many attempts to make while the server may still have the kind's old schema. They take about
 /// six seconds.
@@ -42,11 +42,11 @@ pub fn once_present<T>(
         .given_up
         .borrow()
         .values()
-        .any(|waited| *waited >= PREREQUISITES);
+        .any(|waited| *waited >= PREREQUISITE_TIMEOUT);
     let limit = object.timeout().min(if has_failed {
-        AFTER_A_FAILURE
+        TIMEOUT_AFTER_FAILURE
     } else {
-        PREREQUISITES
+        PREREQUISITE_TIMEOUT
     });
 
     let mut attempts = 0;
@@ -56,7 +56,7 @@ pub fn once_present<T>(
         limit,
     )
     .until(|| {
-        api.discovered.forget_failures();
+        api.discovered.mark_outdated();
         attempts += 1;
         awaited = None;
         let error = match attempt(object) {

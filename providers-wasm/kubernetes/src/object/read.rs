@@ -3,16 +3,16 @@
 use pravo_sdk::{Diagnostic, DiagnosticExt, Json as _, Value};
 use serde_json::{Value as Json, json};
 
-use super::claim::{Claim, Migration};
+use super::claim::{Migration, OwnershipClaim};
 use super::delete::deletion_blocker;
 use super::{Context, Object, jobs, settle};
-use crate::api::{Api, Target, found};
+use crate::api::{Api, ObjectTarget, if_found};
 use crate::drift::observe;
 use crate::error::Result;
 use crate::fields::added;
 use crate::fields::managers::managers;
 use crate::kind::is_built_in;
-use crate::manifest::{is_terminating, mark, stored, text};
+use crate::manifest::{is_terminating, mark, stored_form, text_at};
 use crate::mark::{is_made_by, owner_of};
 
 /// Refreshes the records with as few requests as possible. Returns a result for each in the same
@@ -21,7 +21,7 @@ pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Ob
     let Some(api) = recorded.first().map(|(_, context)| context.configuration) else {
         return Vec::new();
     };
-    api.discovered.forget_failures();
+    api.discovered.mark_outdated();
     api.discover(
         recorded
             .iter()
@@ -30,7 +30,7 @@ pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Ob
 
     let targets: Vec<_> = recorded
         .iter()
-        .map(|(object, _)| found(object.location(api)))
+        .map(|(object, _)| if_found(object.location(api)))
         .collect();
     let states = recorded
         .iter()
@@ -73,7 +73,7 @@ pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Ob
 /// stays, which it may for a Job that has deleted itself after it finished.
 fn refresh_or_recover(
     object: &mut Object,
-    target: &Target,
+    target: &ObjectTarget,
     live: Option<Json>,
     context: &Context,
 ) -> Result<bool> {
@@ -103,14 +103,19 @@ fn needs_whole(object: &Object, api: &Api) -> bool {
 
 /// Updates a record from `live`, and writes any drift into its manifest. Returns `false` if the
 /// live object is not the recorded one, or now belongs to another project.
-fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) -> Result<bool> {
+fn refresh(
+    object: &mut Object,
+    target: &ObjectTarget,
+    live: Json,
+    context: &Context,
+) -> Result<bool> {
     if object.uid().is_none() {
         return recover(object, target, live, context);
     }
 
-    let claim = Claim::load(context);
+    let claim = OwnershipClaim::load(context);
     let differs =
-        |field| live["metadata"][field].as_str() != text(&object.object, &["metadata", field]);
+        |field| live["metadata"][field].as_str() != text_at(&object.object, &["metadata", field]);
     if differs("uid") && !is_made_by(&live, owner_of(&claim.mark)) {
         // This is someone else's object with the same name. One that was restored from a backup
         // would still have the mark.
@@ -173,7 +178,12 @@ fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) 
 }
 
 /// Adds the fields that other managers have added to the recorded manifest, as drift.
-fn show_additions(object: &mut Object, live: &Json, claim: &Claim, api: &Api) -> Result<()> {
+fn show_additions(
+    object: &mut Object,
+    live: &Json,
+    claim: &OwnershipClaim,
+    api: &Api,
+) -> Result<()> {
     let all = managers(live);
     let detection = object.detection(api);
     let others = all
@@ -185,7 +195,7 @@ fn show_additions(object: &mut Object, live: &Json, claim: &Claim, api: &Api) ->
 
 /// Reports a pending deletion as drift, so that no plan considers the object up to date.
 fn show_deletion(object: &mut Object) {
-    if let Some(since) = text(&object.object, &["metadata", "deletionTimestamp"])
+    if let Some(since) = text_at(&object.object, &["metadata", "deletionTimestamp"])
         && let Value::Map(manifest) = &mut object.manifest
         && let Value::Map(metadata) = manifest.entry("metadata".into()).or_default()
     {
@@ -195,14 +205,19 @@ fn show_deletion(object: &mut Object) {
 
 /// Completes the record of a create that lost its response, or was killed while it was waiting.
 /// Returns `false` if `live` is not this project's.
-fn recover(object: &mut Object, target: &Target, live: Json, context: &Context) -> Result<bool> {
+fn recover(
+    object: &mut Object,
+    target: &ObjectTarget,
+    live: Json,
+    context: &Context,
+) -> Result<bool> {
     // Earlier releases used the bare field manager as the mark.
     if !is_made_by(&live, &context.configuration.owner)
         && !is_made_by(&live, &context.configuration.manager)
     {
         return Ok(false);
     }
-    Claim::store(context, &target.id, &live, Migration::Done);
+    OwnershipClaim::store(context, &target.id, &live, Migration::Done);
     object.id = target.id.to_string().into();
     object.clear_plan_notes();
     settle::note_if_unready(object, &live, context);
@@ -215,14 +230,14 @@ fn recover(object: &mut Object, target: &Target, live: Json, context: &Context) 
     if managers.any(|entry| {
         entry["manager"] != context.configuration.manager && entry["subresource"] != "status"
     }) {
-        object.manifest = naming(target)?;
+        object.manifest = minimal_manifest(target)?;
     }
-    object.object = stored(live)?;
+    object.object = stored_form(live)?;
     Ok(true)
 }
 
 /// A manifest that sets no field.
-fn naming(target: &Target) -> Result<Value> {
+fn minimal_manifest(target: &ObjectTarget) -> Result<Value> {
     Ok(Value::from_json(
         &json!({"apiVersion": target.kind.api_version, "kind": target.id.kind, "metadata": {"name": target.id.name}}),
     )?)

@@ -4,15 +4,15 @@ use pravo_sdk::schema::pattern_steps;
 use pravo_sdk::{Diagnostic, DiagnosticExt, Diagnostics, Path, Value};
 use serde_json::Value as Json;
 
-use super::apply::creation;
-use super::claim::{Claim, Migration};
+use super::apply::create_request;
+use super::claim::{Migration, OwnershipClaim};
 use super::{Object, immutable};
-use crate::api::{self, Api, Target};
+use crate::api::{self, Api, ObjectTarget};
 use crate::error::{Error, Result};
-use crate::forecast::ALLOCATED;
-use crate::id::{Id, group_of};
+use crate::forecast::ALLOCATED_FIELDS;
+use crate::id::{ObjectId, group_of};
 use crate::kind::is_built_in;
-use crate::manifest::{self, NAMING, part, text};
+use crate::manifest::{self, NAMING_FIELDS, text_at, value_at};
 use crate::refusal::Status;
 use crate::stand_ins::StandIns;
 
@@ -28,7 +28,7 @@ fn holds_data(object: &Object) -> bool {
         ("", "Namespace" | "PersistentVolume" | "PersistentVolumeClaim")
         | ("apiextensions.k8s.io", "CustomResourceDefinition") => true,
         ("apps", "StatefulSet") => {
-            text(
+            text_at(
                 &object.object,
                 &[
                     "spec",
@@ -50,7 +50,7 @@ fn is_custom(object: &Object) -> bool {
 /// These are assumed to name the same object: a manifest that is entirely unknown, an unknown
 /// namespace, and any unknown name of an object that may hold data. If the assumption turns out to
 /// be wrong, the apply stops.
-pub fn for_name(prior: &Object, before: &Id, manifest: &Value) -> Vec<Path> {
+pub fn for_name(prior: &Object, before: &ObjectId, manifest: &Value) -> Vec<Path> {
     let old = [
         Some(&before.group),
         Some(&before.kind),
@@ -70,7 +70,7 @@ pub fn for_name(prior: &Object, before: &Id, manifest: &Value) -> Vec<Path> {
                 && !is_custom(prior)
         }
     };
-    let changed = NAMING
+    let changed = NAMING_FIELDS
         .into_iter()
         .zip(old)
         .filter(|(fields, old)| old.is_some_and(|old| differs(fields, old)));
@@ -98,7 +98,9 @@ pub fn for_refusal(
     if holds_data(prior) {
         return Err(declined(HOLDS_DATA));
     }
-    match try_copy(planned, api).or_else(|error| stand_ins.screen(error).map_or(Ok(()), Err)) {
+    match try_copy(planned, api)
+        .or_else(|error| stand_ins.without_blamed(error).map_or(Ok(()), Err))
+    {
         Err(Error::Status(status))
             if status.is_about_being_a_copy() || status.missing().is_some() => {}
         Err(Error::Status(status)) if status.is_about_allocation() => {
@@ -126,7 +128,11 @@ pub fn for_refusal(
 ///
 /// # Errors
 /// If the object may hold data.
-pub fn without_server(prior: &Object, manifest: &Value, claim: &Claim) -> Result<Vec<Path>> {
+pub fn without_server(
+    prior: &Object,
+    manifest: &Value,
+    claim: &OwnershipClaim,
+) -> Result<Vec<Path>> {
     let mut paths = immutable::changes(prior, manifest, claim.migration == Migration::Pending);
     if let Some(path) = paths.first()
         && holds_data(prior)
@@ -143,7 +149,7 @@ pub fn without_server(prior: &Object, manifest: &Value, claim: &Claim) -> Result
 pub fn for_unknown(prior: &Object, manifest: &Value) -> Option<Path> {
     let template = ["spec", "template"];
     let is_job = (prior.field(&["apiVersion"]), prior.field(&["kind"])) == ("batch/v1", "Job");
-    (is_job && !manifest.is_unknown() && !part(manifest, &template).is_wholly_known())
+    (is_job && !manifest.is_unknown() && !value_at(manifest, &template).is_wholly_known())
         .then(|| manifest::path(&template))
 }
 
@@ -176,7 +182,7 @@ fn try_copy(planned: &Object, api: &Api) -> Result<()> {
 }
 
 /// What the server would make of the manifest if the object were new.
-pub fn copy(planned: &Object, api: &Api) -> Result<Json> {
+pub fn dry_run_as_new(planned: &Object, api: &Api) -> Result<Json> {
     let target = copy_target(planned, api)?;
     match dry_run(planned, &target, api) {
         Err(error) if is_about_service_allocation(&error, planned) => {
@@ -188,16 +194,16 @@ pub fn copy(planned: &Object, api: &Api) -> Result<Json> {
 
 /// The target for dry-running `planned` as a new object. The object's own name is still taken, so
 /// the copy gets another name that is valid under the same rules.
-fn copy_target(planned: &Object, api: &Api) -> Result<Target> {
+fn copy_target(planned: &Object, api: &Api) -> Result<ObjectTarget> {
     let mut target = planned.destination(api, planned.parsed_id())?;
     let stem: String = target.id.name.chars().take(40).collect();
     target.id.name = format!("{}-dry-run", stem.trim_end_matches('.'));
     Ok(target)
 }
 
-fn dry_run(planned: &Object, target: &Target, api: &Api) -> Result<Json> {
+fn dry_run(planned: &Object, target: &ObjectTarget, api: &Api) -> Result<Json> {
     api::object(
-        creation(planned, target, api)?
+        create_request(planned, target, api)?
             .query("dryRun", "All")
             .send(),
     )
@@ -205,7 +211,12 @@ fn dry_run(planned: &Object, target: &Target, api: &Api) -> Result<Json> {
 
 /// The server allocates a Service's ports and addresses before validating it. Returns the
 /// validation error that a failed allocation hides, if any.
-pub fn behind_allocation(error: Error, planned: &Object, target: &Target, api: &Api) -> Error {
+pub fn behind_allocation(
+    error: Error,
+    planned: &Object,
+    target: &ObjectTarget,
+    api: &Api,
+) -> Error {
     if !is_about_service_allocation(&error, planned) {
         return error;
     }
@@ -233,7 +244,7 @@ fn without_allocated(value: &Value) -> Value {
         Value::Map(entries) => {
             let kept = entries
                 .iter()
-                .filter(|(name, _)| !ALLOCATED.contains(&name.as_str()));
+                .filter(|(name, _)| !ALLOCATED_FIELDS.contains(&name.as_str()));
             Value::Map(
                 kept.map(|(name, value)| (name.clone(), without_allocated(value)))
                     .collect(),
@@ -248,7 +259,7 @@ fn without_allocated(value: &Value) -> Value {
 /// that neither of them sets.
 fn changed_path(field: &str, old: &Value, new: &Value) -> Path {
     let mut fields = pattern_steps(field).unwrap_or_default();
-    while !fields.is_empty() && part(old, &fields) == part(new, &fields) {
+    while !fields.is_empty() && value_at(old, &fields) == value_at(new, &fields) {
         fields.pop();
     }
     manifest::path(&fields)

@@ -5,14 +5,14 @@ use std::ops::Range;
 
 use pravo_sdk::{Diagnostic, DiagnosticExt, Value};
 
-use crate::id::{Id, group_of};
-use crate::manifest::{part, text};
+use crate::id::{ObjectId, group_of};
+use crate::manifest::{text_at, value_at};
 
 const CLAIMS_SHOWN: usize = 10;
 
 /// What a change does to the Pods of a workload.
-pub struct Scaling<'a> {
-    pub id: &'a Id,
+pub struct ScalingChange<'a> {
+    pub id: &'a ObjectId,
     /// The object now.
     pub before: &'a Value,
     /// The object after the change. For a new object, its manifest is enough.
@@ -22,7 +22,7 @@ pub struct Scaling<'a> {
     pub orphans: bool,
 }
 
-impl Scaling<'_> {
+impl ScalingChange<'_> {
     /// Reports a change that loses claims, or that scales down because the manifest leaves out
     /// `replicas`. The latter is an error if it loses claims or orphaned Pods. Everything else is a
     /// warning.
@@ -34,7 +34,8 @@ impl Scaling<'_> {
         let after = new.end - new.start;
         let claims = self.lost_claims(old, &new);
 
-        let is_implicit = after < before && part(self.manifest, &["spec", "replicas"]).is_null();
+        let is_implicit =
+            after < before && value_at(self.manifest, &["spec", "replicas"]).is_null();
         if !is_implicit {
             let detail = format!(
                 "{}\nTo keep them, set spec.persistentVolumeClaimRetentionPolicy.whenScaled to \
@@ -69,17 +70,17 @@ impl Scaling<'_> {
 
     /// Describes the claims that the cluster deletes with the Pods that are no longer needed.
     fn lost_claims(&self, old: Range<i64>, new: &Range<i64>) -> Option<String> {
-        let when_scaled = text(
+        let when_scaled = text_at(
             self.after,
             &["spec", "persistentVolumeClaimRetentionPolicy", "whenScaled"],
         );
         if when_scaled != Some("Delete") {
             return None;
         }
-        let templates = part(self.before, &["spec", "volumeClaimTemplates"]).as_list()?;
+        let templates = value_at(self.before, &["spec", "volumeClaimTemplates"]).as_list()?;
         let templates: Vec<_> = templates
             .iter()
-            .filter_map(|template| text(template, &["metadata", "name"]))
+            .filter_map(|template| text_at(template, &["metadata", "name"]))
             .collect();
         let gone = (old.start..old.end.min(new.start))
             .chain(old.start.max(new.end)..old.end)
@@ -106,10 +107,10 @@ impl Scaling<'_> {
 /// they are not known.
 pub fn ordinals(object: &Value) -> Option<Range<i64>> {
     let kind = (
-        group_of(text(object, &["apiVersion"])?),
-        text(object, &["kind"])?,
+        group_of(text_at(object, &["apiVersion"])?),
+        text_at(object, &["kind"])?,
     );
-    let number = |fields: &[&str], default: i64| match part(object, fields) {
+    let number = |fields: &[&str], default: i64| match value_at(object, fields) {
         Value::Null => Some(default),
         Value::Number(number) => number.to_string().parse::<i32>().ok().map(i64::from),
         _ => None,

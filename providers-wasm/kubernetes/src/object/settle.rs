@@ -7,16 +7,16 @@ use pravo_sdk::wait::{Poll, Wait};
 use pravo_sdk::{Diagnostic, DiagnosticExt, Json as _, Plan, Value};
 use serde_json::Value as Json;
 
-use super::claim::Claim;
+use super::claim::OwnershipClaim;
 use super::jobs::history::{self, JobOutcome};
 use super::{Context, Object, jobs, pods};
-use crate::api::Target;
+use crate::api::ObjectTarget;
 use crate::drift::observe;
 use crate::error::{Error, Result};
 use crate::fields::managers::{fields_of, managers};
 use crate::fields::step;
-use crate::manifest::{is_terminating, stored};
-use crate::ready::{Awaited, NotReady};
+use crate::manifest::{is_terminating, stored_form};
+use crate::ready::{NotReady, WaitConditions};
 
 /// From this poll on, which is after about six seconds, the state includes the reasons of the Pods.
 const POLLS_UNTIL_REASONS: usize = 8;
@@ -24,7 +24,7 @@ const POLLS_UNTIL_REASONS: usize = 8;
 /// Waits for the resource's `wait` conditions, and stores the last observed state of its object.
 pub fn run(
     object: &mut Object,
-    target: &Target,
+    target: &ObjectTarget,
     applied: Json,
     context: &Context,
 ) -> pravo_sdk::Result<()> {
@@ -36,7 +36,7 @@ pub fn run(
         Wait::new(format!("{} on {}", target.id, api.server), object.timeout()).until(|| {
             polls += 1;
             let outcome = if polls == 1 {
-                look(object, target, &last_seen)
+                record_and_check(object, target, &last_seen)
             } else {
                 poll(object, target, &mut last_seen, context)
             };
@@ -73,7 +73,7 @@ pub fn explain_repeated_wait(plan: &mut Plan<Object>, context: &Context) {
         return;
     };
     let is_unchanged = prior.manifest == plan.planned.manifest && prior.wait == plan.planned.wait;
-    if is_unchanged && plan.replace.is_empty() && Claim::load(context).must_wait {
+    if is_unchanged && plan.replace.is_empty() && OwnershipClaim::load(context).must_wait {
         plan.diagnostics.push(Diagnostic::warning(
             format!("{} was not ready when its last apply ended", prior.title()),
             "It is updated, so that the apply waits for it again.",
@@ -84,7 +84,7 @@ pub fn explain_repeated_wait(plan: &mut Plan<Object>, context: &Context) {
 /// Makes the next apply wait again, unless `live` is ready. For records of an interrupted apply.
 pub fn note_if_unready(object: &Object, live: &Json, context: &Context) {
     if readiness(object, live).is_err() {
-        Claim::amend(context, |claim| claim.must_wait = true);
+        OwnershipClaim::amend(context, |claim| claim.must_wait = true);
     }
 }
 
@@ -97,29 +97,29 @@ pub fn note_killed_update(recorded: &Object, live: &Json, context: &Context) -> 
 
     // Anybody else who changes a value takes it from pravo's manager. So if a value that pravo
     // still owns differs from the record, pravo has written it.
-    let claim = Claim::load(context);
+    let claim = OwnershipClaim::load(context);
     let all = managers(live);
     let own = fields_of(all.iter().filter(|manager| manager.is(claim.manager())));
     let before = recorded.object.to_json()?;
-    let now = stored(live.clone())?.to_json()?;
+    let now = stored_form(live.clone())?.to_json()?;
     let written = own.filter(|path, node| {
         let value = step::follow(&now, path);
         node.is_whole() && !value.is_null() && value != step::follow(&before, path)
     });
     if !written.is_empty() {
-        Claim::amend(context, |claim| claim.must_wait = true);
+        OwnershipClaim::amend(context, |claim| claim.must_wait = true);
     }
     Ok(())
 }
 
-pub fn awaited(object: &Object) -> Awaited {
+pub fn awaited(object: &Object) -> WaitConditions {
     object.wait.known().cloned().unwrap_or_default()
 }
 
 /// Reads the object again, updates `last_seen`, and checks whether the wait is over.
 fn poll(
     object: &mut Object,
-    target: &Target,
+    target: &ObjectTarget,
     last_seen: &mut Json,
     context: &Context,
 ) -> Result<Poll<()>> {
@@ -130,7 +130,7 @@ fn poll(
     {
         Some(live) => {
             *last_seen = live;
-            look(object, target, last_seen)
+            record_and_check(object, target, last_seen)
         }
         None if jobs::is_job(last_seen) => {
             // Without a recorded object, the next plan creates the Job again.
@@ -157,9 +157,9 @@ fn readiness(object: &Object, live: &Json) -> std::result::Result<(), NotReady> 
 }
 
 /// Stores `live` in the record, and checks whether the wait is over.
-fn look(object: &mut Object, target: &Target, live: &Json) -> Result<Poll<()>> {
+fn record_and_check(object: &mut Object, target: &ObjectTarget, live: &Json) -> Result<Poll<()>> {
     let readiness = readiness(object, live);
-    keep(object, target, live.clone())?;
+    record_live(object, target, live.clone())?;
     match readiness {
         Ok(()) => Ok(Poll::Ready(())),
         Err(NotReady::Pending(state)) => Ok(Poll::Pending(object.redact(&state))),
@@ -173,7 +173,7 @@ fn look(object: &mut Object, target: &Target, live: &Json) -> Result<Poll<()>> {
 /// it ended, so this looks at its history.
 fn conclude_job(
     object: &mut Object,
-    target: &Target,
+    target: &ObjectTarget,
     last_seen: &Json,
     context: &Context,
 ) -> Result<()> {
@@ -188,13 +188,13 @@ fn conclude_job(
 /// `if_unknown` is the message if its outcome is not known.
 pub fn accept_outcome(
     object: &mut Object,
-    target: &Target,
+    target: &ObjectTarget,
     outcome: JobOutcome,
     if_unknown: &str,
     context: &Context,
 ) -> Result<()> {
     let failure = match outcome {
-        JobOutcome::Ready(job) => return keep(object, target, job),
+        JobOutcome::Ready(job) => return record_live(object, target, job),
         JobOutcome::Completed => {
             if let Some(warning) = history::unverified_wait(&awaited(object), &target.id) {
                 context.warn(warning);
@@ -214,9 +214,9 @@ pub fn accept_outcome(
 
 /// Stores `live` in the record. Drift is measured against the stored object, so if the object
 /// drifted during the wait, only its status is stored, and the next read detects the rest.
-fn keep(object: &mut Object, target: &Target, live: Json) -> Result<()> {
+fn record_live(object: &mut Object, target: &ObjectTarget, live: Json) -> Result<()> {
     if object.object.is_null() {
-        object.object = stored(live)?;
+        object.object = stored_form(live)?;
         return Ok(());
     }
     let (manifest, new) = observe(&object.manifest, &object.object, live, &target.kind)?;

@@ -7,41 +7,41 @@
 use serde_json::{Value as Json, json};
 
 use super::Object;
-use super::claim::{Claim, Migration};
-use super::update::Update;
-use crate::api::{self, Api, Target};
+use super::claim::{Migration, OwnershipClaim};
+use super::update::UpdateRequest;
+use crate::api::{self, Api, ObjectTarget};
 use crate::body::body;
 use crate::error::Result;
 use crate::fields::added::removable;
-use crate::fields::conflict::Conflict;
+use crate::fields::conflict::FieldConflict;
 use crate::fields::installed::{self, intended, last_applied, without_bookkeeping};
-use crate::fields::managers::{Manager, annotation, entries, fields_of, managers};
+use crate::fields::managers::{FieldManager, annotation, entries, fields_of, managers};
 use crate::fields::set::FieldSet;
 use crate::fields::step;
-use crate::forecast::ALLOCATED;
+use crate::forecast::ALLOCATED_FIELDS;
 use crate::manifest::LAST_APPLIED;
 
 /// A change to the `managedFields` of a live object.
 #[derive(Default)]
-pub struct Takeover {
+pub struct FieldTakeover {
     /// The fields that move to pravo's manager.
     taken: FieldSet,
     /// For each entry of `managedFields`, its new fields if they change.
     remaining: Vec<Option<FieldSet>>,
     /// The tools or the project that the object was imported from. Their fields are taken without
     /// asking.
-    predecessors: Vec<Manager>,
+    predecessors: Vec<FieldManager>,
     /// The fields that others added and that the update removes.
-    pub conflicts: Vec<Conflict>,
+    pub conflicts: Vec<FieldConflict>,
     /// The fields that the update removes as a result.
     pub removed: FieldSet,
     /// The fields that other managers still own afterwards.
     pub foreign: FieldSet,
 }
 
-impl Takeover {
+impl FieldTakeover {
     /// Whether an update may have fields to take over, so that the object has to be read.
-    pub fn is_possible(planned: &Object, claim: &Claim, api: &Api) -> bool {
+    pub fn is_possible(planned: &Object, claim: &OwnershipClaim, api: &Api) -> bool {
         claim.migration != Migration::Done || planned.detection(api).is_enabled
     }
 
@@ -51,8 +51,8 @@ impl Takeover {
     pub fn new(
         prior: &Object,
         planned: &Object,
-        claim: &Claim,
-        update: &Update,
+        claim: &OwnershipClaim,
+        update: &UpdateRequest,
         live: &Json,
     ) -> Result<Self> {
         let mut old = body(&prior.manifest, &claim.mark)?;
@@ -72,7 +72,7 @@ impl Takeover {
         let detection = planned.detection(update.api);
         let mut takeover = Self::default();
         for manager in &all {
-            let remaining = if claim.succeeds(manager, &all) {
+            let remaining = if claim.inherits_from(manager, &all) {
                 let taken =
                     FieldSet::union(&[manager.fields.within(&old), manager.fields.within(new)]);
                 takeover.taken.add(&taken);
@@ -102,7 +102,12 @@ impl Takeover {
     }
 
     /// Takes the fields of a manager that only the recorded manifest has, and returns the rest.
-    fn take_additions(&mut self, manager: &Manager, old: &Json, new: &Json) -> Option<FieldSet> {
+    fn take_additions(
+        &mut self,
+        manager: &FieldManager,
+        old: &Json,
+        new: &Json,
+    ) -> Option<FieldSet> {
         let added = removable(&manager.fields).within(old).outside(new);
         if added.is_empty() {
             return None;
@@ -111,7 +116,7 @@ impl Takeover {
             added
                 .paths()
                 .iter()
-                .map(|path| Conflict::new(manager, step::describe(path))),
+                .map(|path| FieldConflict::new(manager, step::describe(path))),
         );
         self.taken.add(&added);
         Some(manager.fields.without(&added))
@@ -130,7 +135,7 @@ impl Takeover {
     }
 
     /// Whether the conflict is gone once the fields have moved.
-    pub fn settles(&self, conflict: &Conflict) -> bool {
+    pub fn settles(&self, conflict: &FieldConflict) -> bool {
         self.predecessors
             .iter()
             .any(|manager| conflict.is_with(manager))
@@ -145,7 +150,7 @@ impl Takeover {
     }
 
     /// The managers of a dry run's result, as they will be after the takeover.
-    pub fn managers_after(&self, answer: &Json, own: &str) -> Vec<Manager> {
+    pub fn managers_after(&self, answer: &Json, own: &str) -> Vec<FieldManager> {
         let mut all = managers(answer);
         for manager in all
             .iter_mut()
@@ -166,7 +171,7 @@ impl Takeover {
 
     /// Writes the new `managedFields`. The server returns 409 if the object has changed since it
     /// was read.
-    pub fn write(&self, live: &Json, update: &Update) -> Result<()> {
+    pub fn write(&self, live: &Json, update: &UpdateRequest) -> Result<()> {
         let all = managers(live);
         let mut own = fields_of(all.iter().filter(|manager| manager.is(&update.manager)));
         own.add(&self.taken);
@@ -221,7 +226,7 @@ fn prune(answer: &mut Json, removed: &FieldSet, foreign: &FieldSet, body: &Json,
         let default = step::child(copy, step);
         // The server restores what it has allocated, and the labels that it adds itself.
         let is_held = step::name(step).map_or(foreign.is_member(), |name| {
-            !foreign.is_empty() || name == "labels" || ALLOCATED.contains(&name)
+            !foreign.is_empty() || name == "labels" || ALLOCATED_FIELDS.contains(&name)
         });
         if is_held || !body.is_null() {
             if let Some(child) = step::child_mut(answer, step) {
@@ -241,7 +246,7 @@ fn prune(answer: &mut Json, removed: &FieldSet, foreign: &FieldSet, body: &Json,
 
 /// Gives an object without `managedFields` the entry that the server would create for it before the
 /// first server-side apply.
-pub fn with_managers(mut live: Json, target: &Target, api: &Api) -> Result<Json> {
+pub fn with_managers(mut live: Json, target: &ObjectTarget, api: &Api) -> Result<Json> {
     if entries(&live).is_empty() {
         let nothing = json!({"apiVersion": target.kind.api_version, "kind": target.id.kind, "metadata": {"name": target.id.name}});
         let answer = api::object(

@@ -5,19 +5,19 @@ use pravo_sdk::http::{self, Request, Response};
 use serde_json::Value as Json;
 
 use super::{Object, leftovers};
-use crate::api::{self, Api, Target};
+use crate::api::{self, Api, ObjectTarget};
 use crate::body::body;
 use crate::error::{Error, Result};
-use crate::fields::conflict::Conflict;
+use crate::fields::conflict::FieldConflict;
 use crate::fields::placeholders;
 use crate::mark::manager_of;
 use crate::refusal::Status;
 
 /// A server-side apply to an existing object.
 #[derive(Clone)]
-pub struct Update<'a> {
+pub struct UpdateRequest<'a> {
     pub api: &'a Api,
-    pub target: Target,
+    pub target: ObjectTarget,
     pub manager: String,
     pub body: Json,
     is_dry_run: bool,
@@ -25,12 +25,12 @@ pub struct Update<'a> {
     pub warnings: Vec<String>,
 }
 
-impl<'a> Update<'a> {
+impl<'a> UpdateRequest<'a> {
     /// `before` is the recorded manifest.
     pub fn new(
         before: &Value,
         object: &Object,
-        target: &Target,
+        target: &ObjectTarget,
         mark: &str,
         api: &'a Api,
     ) -> Result<Self> {
@@ -86,7 +86,7 @@ impl<'a> Update<'a> {
     pub fn resolve(
         &mut self,
         first: http::Result<Response>,
-        may_force: impl FnOnce(&[Conflict]) -> bool,
+        may_force: impl FnOnce(&[FieldConflict]) -> bool,
     ) -> Result<Json> {
         let mut outcome = self.read(first);
         if !conflicts(&outcome).is_empty()
@@ -105,7 +105,7 @@ impl<'a> Update<'a> {
     }
 }
 
-fn conflicts(outcome: &Result<Json>) -> Vec<Conflict> {
+fn conflicts(outcome: &Result<Json>) -> Vec<FieldConflict> {
     outcome
         .as_ref()
         .err()

@@ -4,8 +4,8 @@ use pravo_sdk::{Diagnostic, DiagnosticExt, Json as _, Value};
 
 use super::scaling::ordinals;
 use crate::api::Api;
-use crate::id::Id;
-use crate::manifest::{part, text};
+use crate::id::ObjectId;
+use crate::manifest::{text_at, value_at};
 use crate::quantity;
 
 const CLAIMS_SHOWN: usize = 10;
@@ -14,7 +14,7 @@ const SIZE: [&str; 4] = ["spec", "resources", "requests", "storage"];
 
 /// Warns about the claims that stay smaller than the templates of a replaced StatefulSet.
 pub fn smaller_claims(
-    id: &Id,
+    id: &ObjectId,
     before: &Value,
     manifest: &Value,
     orphans: bool,
@@ -26,7 +26,7 @@ pub fn smaller_claims(
         "whenDeleted",
     ];
     if (&*id.group, &*id.kind) != ("apps", "StatefulSet")
-        || !orphans && text(before, &policy) == Some("Delete")
+        || !orphans && text_at(before, &policy) == Some("Delete")
     {
         return None;
     }
@@ -75,18 +75,18 @@ pub fn smaller_claims(
 
 fn name_and_size(claim: &Value) -> Option<(&str, i128)> {
     Some((
-        text(claim, &["metadata", "name"])?,
-        quantity::parse(part(claim, &SIZE))?,
+        text_at(claim, &["metadata", "name"])?,
+        quantity::parse(value_at(claim, &SIZE))?,
     ))
 }
 
 fn templates(set: &Value) -> impl Iterator<Item = (&str, i128)> {
-    let templates = part(set, &["spec", "volumeClaimTemplates"]).as_list();
+    let templates = value_at(set, &["spec", "volumeClaimTemplates"]).as_list();
     templates.into_iter().flatten().filter_map(name_and_size)
 }
 
 /// The claims in the namespace, if the user may list them.
-fn claims(id: &Id, api: &Api) -> Option<Vec<(String, i128)>> {
+fn claims(id: &ObjectId, api: &Api) -> Option<Vec<(String, i128)>> {
     let kind = api.kind("v1", "PersistentVolumeClaim").ok()?;
     let claims = api.list(&kind, id.namespace.as_deref(), "", "").ok()?;
     let sizes = claims.iter().filter_map(|claim| {

@@ -34,33 +34,33 @@ impl StandIn {
 
 impl StandIns {
     /// What is left of an error without the complaints that a stand-in may have caused.
-    pub fn screen(&self, error: Error) -> Option<Error> {
+    pub fn without_blamed(&self, error: Error) -> Option<Error> {
         match error {
-            Error::Status(refusal) => self.screen_refusal(refusal).map(Error::Status),
+            Error::Status(refusal) => self.refusal_without_blamed(refusal).map(Error::Status),
             other => Some(other),
         }
     }
 
-    /// Like [`Self::screen`], for a refusal by the server.
-    pub fn screen_refusal(&self, refusal: Status) -> Option<Status> {
+    /// Like [`Self::without_blamed`], for a refusal by the server.
+    pub fn refusal_without_blamed(&self, refusal: Status) -> Option<Status> {
         let is_about_contents = matches!(refusal.code, 400 | 403 | 413 | 422)
             && !refusal.is_write_denied()
             && refusal.missing().is_none();
         if self.is_empty() {
             Some(refusal)
-        } else if refusal.is_misshapen() {
-            refusal.with_misfits(|misfit| {
-                misfit.is_undeclared() && !self.is_inside(misfit.field)
-                    || self.touched_by(misfit.field).is_empty()
+        } else if refusal.is_schema_mismatch() {
+            refusal.with_schema_mismatches(|mismatch| {
+                mismatch.is_undeclared() && !self.is_inside(mismatch.field)
+                    || self.touched_by(mismatch.field).is_empty()
             })
         } else if refusal.names_fields() {
             refusal.with_causes(|cause| !self.may_have_caused(cause))
         } else if is_about_contents {
             // Admission control does not say what it has looked at.
-            let is_blameless = |one: &StandIn| {
-                let names = names(&one.path);
-                one.invented.is_none()
-                    && one.is_independent()
+            let is_blameless = |stand_in: &StandIn| {
+                let names = names(&stand_in.path);
+                stand_in.invented.is_none()
+                    && stand_in.is_independent()
                     && !names.contains(&"image")
                     && !names.contains(&"replicas")
             };
@@ -79,9 +79,9 @@ impl StandIns {
         let touched = self.touched_by(&cause.field);
         if cause.is_immutable() {
             // A current value changes nothing.
-            return touched.iter().any(|one| one.invented.is_some());
+            return touched.iter().any(|stand_in| stand_in.invented.is_some());
         }
-        let mut invented = self.all.iter().filter_map(|one| one.invented);
+        let mut invented = self.all.iter().filter_map(|stand_in| stand_in.invented);
         !touched.is_empty()
             || invented.any(|number| cause.message.contains(&number.to_string()))
             || !cause.is_self_contained() && !self.all.iter().all(StandIn::is_independent)
@@ -92,7 +92,7 @@ impl StandIns {
         let path = field_path::resolve(&self.manifest, field);
         self.all
             .iter()
-            .any(|one| one.path != path && one.path.contains(&path))
+            .any(|stand_in| stand_in.path != path && stand_in.path.contains(&path))
     }
 
     /// The stand-ins that are at, inside or around a field in the server's notation.
@@ -105,8 +105,8 @@ impl StandIns {
         let mut touched = Vec::new();
         for field in [field].into_iter().chain(as_text.as_deref()) {
             let (path, rest) = field_path::split(&self.manifest, field);
-            touched.extend(self.all.iter().filter(|one| {
-                one.path.contains(&path) || rest.is_empty() && path.contains(&one.path)
+            touched.extend(self.all.iter().filter(|stand_in| {
+                stand_in.path.contains(&path) || rest.is_empty() && path.contains(&stand_in.path)
             }));
         }
         touched

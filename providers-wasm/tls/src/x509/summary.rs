@@ -15,7 +15,7 @@ use super::name::display;
 use crate::encoding::{CERTIFICATE, Fallible, sha1_hex, to_pem};
 
 #[derive(Nested)]
-pub struct Summary {
+pub struct CertificateSummary {
     /// The certificate in PEM format.
     #[pravo(computed)]
     cert_pem: String,
@@ -54,7 +54,7 @@ pub struct Summary {
     sha1_fingerprint: String,
 }
 
-impl Summary {
+impl CertificateSummary {
     pub fn of(der: &[u8]) -> Fallible<Self> {
         let certificate = Certificate::from_der(der)?.tbs_certificate;
         let constraints = certificate

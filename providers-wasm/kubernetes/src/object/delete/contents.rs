@@ -2,14 +2,14 @@
 
 use serde_json::Value as Json;
 
-use super::dependents::{Cascade, is_routine};
-use super::losses::{Losses, is_claim};
+use super::dependents::{DeletionCascade, is_routine};
+use super::losses::{DeletionLosses, is_claim};
 use super::{is_own, require_no_foreign};
 use crate::api::Api;
 use crate::error::{Error, Result};
-use crate::id::Id;
+use crate::id::ObjectId;
 use crate::kind::Kind;
-use crate::list::inventory::{Entry, Gap, Inventory, Scope};
+use crate::list::inventory::{Inventory, InventoryEntry, InventoryGap, InventoryScope};
 
 /// What the cluster or a service mesh puts into every namespace.
 const IN_EVERY_NAMESPACE: [(&str, &str); 4] = [
@@ -19,11 +19,11 @@ const IN_EVERY_NAMESPACE: [(&str, &str); 4] = [
     ("ConfigMap", "istio-ca-root-cert"),
 ];
 
-pub fn is_namespace(id: &Id) -> bool {
+pub fn is_namespace(id: &ObjectId) -> bool {
     id.group.is_empty() && id.kind == "Namespace"
 }
 
-pub fn is_definition(id: &Id) -> bool {
+pub fn is_definition(id: &ObjectId) -> bool {
     id.group == "apiextensions.k8s.io" && id.kind == "CustomResourceDefinition"
 }
 
@@ -31,9 +31,9 @@ pub fn is_definition(id: &Id) -> bool {
 ///
 /// The plan for a deletion only warns about that, because an object keeps its mark when its record
 /// is moved to this project. By the time its container is deleted, such an object is gone.
-pub fn check_other_projects(id: &Id, live: &Json, api: &Api) -> Result<()> {
+pub fn check_other_projects(id: &ObjectId, live: &Json, api: &Api) -> Result<()> {
     let inventory = if is_namespace(id) {
-        Inventory::current(&Scope::Namespace(id.name.clone()), api)
+        Inventory::current(&InventoryScope::Namespace(id.name.clone()), api)
     } else if is_definition(id) {
         objects_of(live, api)
     } else {
@@ -43,8 +43,8 @@ pub fn check_other_projects(id: &Id, live: &Json, api: &Api) -> Result<()> {
 }
 
 /// Adds to `losses` the objects that are deleted with the namespace `name`.
-pub fn of_namespace(name: &str, losses: &mut Losses, api: &Api) {
-    let inventories = [api.inventory(&Scope::Namespace(name.to_owned()))];
+pub fn add_namespace_losses(name: &str, losses: &mut DeletionLosses, api: &Api) {
+    let inventories = [api.inventory(&InventoryScope::Namespace(name.to_owned()))];
     let [inventory] = &inventories;
     let (covered, others): (Vec<_>, Vec<_>) = inventory
         .in_namespace(name)
@@ -58,7 +58,8 @@ pub fn of_namespace(name: &str, losses: &mut Losses, api: &Api) {
             .filter(|entry| is_own(entry, api) && entry.owners.is_empty()),
     );
     // The plans for the owners report their dependents.
-    let cascade = Cascade::from(covered.iter().map(|entry| entry.uid.as_str()), &inventories);
+    let cascade =
+        DeletionCascade::from(covered.iter().map(|entry| entry.uid.as_str()), &inventories);
     losses.add(
         others.into_iter().filter(|entry| {
             is_claim(&entry.id) || !cascade.takes(&entry.uid) && !is_routine(entry)
@@ -72,7 +73,7 @@ pub fn of_namespace(name: &str, losses: &mut Losses, api: &Api) {
 fn objects_of(definition: &Json, api: &Api) -> Inventory {
     match defined_kind(definition) {
         Some(kind) => Inventory::of(&[kind], None, api),
-        None => Inventory::unavailable(Gap {
+        None => Inventory::unavailable(InventoryGap {
             what: "its objects".to_owned(),
             error: Some(Error::Other("It serves no version.".to_owned())),
         }),
@@ -80,7 +81,7 @@ fn objects_of(definition: &Json, api: &Api) -> Inventory {
 }
 
 /// Adds to `losses` the custom resources that are deleted with their definition.
-pub fn of_definition(definition: &Json, losses: &mut Losses, api: &Api) {
+pub fn add_definition_losses(definition: &Json, losses: &mut DeletionLosses, api: &Api) {
     let inventory = objects_of(definition, api);
     losses.add(
         inventory
@@ -117,11 +118,11 @@ fn defined_kind(definition: &Json) -> Option<Kind> {
 }
 
 /// Whether the cluster maintains this object by itself, so that its loss needs no warning.
-fn is_bookkeeping(Entry { id, .. }: &Entry, inventory: &Inventory) -> bool {
+fn is_bookkeeping(InventoryEntry { id, .. }: &InventoryEntry, inventory: &Inventory) -> bool {
     match (id.group.as_str(), id.kind.as_str()) {
         ("coordination.k8s.io", "Lease") => true,
         ("", "Endpoints") => inventory
-            .get(&Id {
+            .get(&ObjectId {
                 kind: "Service".to_owned(),
                 ..id.clone()
             })

@@ -5,13 +5,13 @@ use std::rc::Rc;
 
 use serde_json::Value as Json;
 
-use super::losses::Losses;
+use super::losses::DeletionLosses;
 use super::{is_own, require_no_foreign};
 use crate::api::Api;
 use crate::error::Result;
-use crate::id::Id;
+use crate::id::ObjectId;
 use crate::kind::is_built_in_group;
-use crate::list::inventory::{Entry, Inventory, Scope};
+use crate::list::inventory::{Inventory, InventoryEntry, InventoryScope};
 
 /// Owners and the dependents that everybody expects to go with them.
 const ROUTINE: [(&str, &[&str]); 10] = [
@@ -28,7 +28,7 @@ const ROUTINE: [(&str, &[&str]); 10] = [
 ];
 
 /// Whether everybody expects this object to be deleted with its owner, like the Pod of a Job.
-pub fn is_routine(entry: &Entry) -> bool {
+pub fn is_routine(entry: &InventoryEntry) -> bool {
     let is_expected = |owner: &str| {
         ROUTINE.iter().any(|(kind, dependents)| {
             *kind == owner && dependents.contains(&entry.id.kind.as_str())
@@ -38,14 +38,14 @@ pub fn is_routine(entry: &Entry) -> bool {
 }
 
 /// The effect of deleting some objects.
-pub struct Cascade<'i> {
+pub struct DeletionCascade<'i> {
     gone: BTreeSet<&'i str>,
     /// The dependents of the objects that are gone, by UID. Those with an owner that stays are not
     /// gone themselves.
-    dependents: BTreeMap<&'i str, &'i Entry>,
+    dependents: BTreeMap<&'i str, &'i InventoryEntry>,
 }
 
-impl<'i> Cascade<'i> {
+impl<'i> DeletionCascade<'i> {
     /// Follows owner references to find what the garbage collector deletes after the objects
     /// `uids`.
     pub fn from(uids: impl IntoIterator<Item = &'i str>, inventories: &'i [Rc<Inventory>]) -> Self {
@@ -76,7 +76,7 @@ impl<'i> Cascade<'i> {
     }
 
     /// The dependents that end up deleted.
-    fn taken(&self) -> impl Iterator<Item = &'i Entry> {
+    fn taken(&self) -> impl Iterator<Item = &'i InventoryEntry> {
         self.dependents
             .values()
             .copied()
@@ -87,25 +87,30 @@ impl<'i> Cascade<'i> {
 /// The inventories in which the dependents of `id` can be. A namespaced object can only own objects
 /// in its namespace. A cluster-scoped object can own any, but listing the whole cluster is only
 /// worth it for a custom resource.
-pub fn inventories(id: &Id, api: &Api) -> Vec<Rc<Inventory>> {
+pub fn inventories(id: &ObjectId, api: &Api) -> Vec<Rc<Inventory>> {
     let scopes = match &id.namespace {
-        Some(name) => vec![Scope::Namespace(name.clone())],
-        None if is_built_in_group(&id.group) => vec![Scope::Cluster],
-        None => vec![Scope::Cluster, Scope::AllNamespaces],
+        Some(name) => vec![InventoryScope::Namespace(name.clone())],
+        None if is_built_in_group(&id.group) => vec![InventoryScope::Cluster],
+        None => vec![InventoryScope::Cluster, InventoryScope::AllNamespaces],
     };
     scopes.iter().map(|scope| api.inventory(scope)).collect()
 }
 
 /// Adds to `losses` the dependents of `id` that an operator may not expect to lose. `recorded_uid`
 /// is used if the object's own kind cannot be listed.
-pub fn of(id: &Id, recorded_uid: Option<&str>, losses: &mut Losses, api: &Api) {
+pub fn add_dependents(
+    id: &ObjectId,
+    recorded_uid: Option<&str>,
+    losses: &mut DeletionLosses,
+    api: &Api,
+) {
     let inventories = inventories(id, api);
     let uid = inventories
         .iter()
         .find_map(|inventory| inventory.get(id))
         .map(|entry| entry.uid.as_str())
         .or(recorded_uid);
-    let cascade = Cascade::from(uid, &inventories);
+    let cascade = DeletionCascade::from(uid, &inventories);
     losses.add(
         cascade
             .taken()
@@ -134,9 +139,9 @@ pub fn of(id: &Id, recorded_uid: Option<&str>, losses: &mut Losses, api: &Api) {
 }
 
 /// Fails if another project has adopted a dependent since the plan.
-pub fn check_other_projects(id: &Id, live: &Json, api: &Api) -> Result<()> {
+pub fn check_other_projects(id: &ObjectId, live: &Json, api: &Api) -> Result<()> {
     let inventories = inventories(id, api);
-    let cascade = Cascade::from(live["metadata"]["uid"].as_str(), &inventories);
+    let cascade = DeletionCascade::from(live["metadata"]["uid"].as_str(), &inventories);
     require_no_foreign(
         id,
         live,
@@ -146,17 +151,17 @@ pub fn check_other_projects(id: &Id, live: &Json, api: &Api) -> Result<()> {
 }
 
 /// Adds the Pods of a workload.
-pub fn pods(id: &Id, uid: &str, losses: &mut Losses, api: &Api) {
+pub fn add_pods(id: &ObjectId, uid: &str, losses: &mut DeletionLosses, api: &Api) {
     let inventories = inventories(id, api);
     losses.add(
-        Cascade::from([uid], &inventories)
+        DeletionCascade::from([uid], &inventories)
             .taken()
             .filter(|entry| entry.id.kind == "Pod" && is_routine(entry)),
         api,
     );
 }
 
-pub fn is_workload(id: &Id) -> bool {
+pub fn is_workload(id: &ObjectId) -> bool {
     matches!(
         (id.group.as_str(), id.kind.as_str()),
         (

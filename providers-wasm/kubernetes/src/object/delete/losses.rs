@@ -8,8 +8,8 @@ use super::contents::is_namespace;
 use super::{is_foreign, is_own};
 use crate::api::Api;
 use crate::error::{Error, Result};
-use crate::id::Id;
-use crate::list::inventory::{Entry, Gap, Inventory};
+use crate::id::ObjectId;
+use crate::list::inventory::{Inventory, InventoryEntry, InventoryGap};
 use crate::manifest::mark;
 
 const NAMES_SHOWN: usize = 10;
@@ -20,18 +20,18 @@ const MAX_OWN: usize = 900;
 
 const CLAIM: &str = "PersistentVolumeClaim";
 
-pub fn is_claim(id: &Id) -> bool {
+pub fn is_claim(id: &ObjectId) -> bool {
     id.group.is_empty() && id.kind == CLAIM
 }
 
 /// Names by `Kind[.group]`.
 #[derive(Default)]
-struct ByKind(BTreeMap<String, BTreeSet<String>>);
+struct NamesByKind(BTreeMap<String, BTreeSet<String>>);
 
-impl ByKind {
+impl NamesByKind {
     /// Adds the names of `entries`. Names in the namespace `home` are not qualified with it.
-    fn add<'e>(&mut self, entries: impl Iterator<Item = &'e Entry>, home: Option<&str>) {
-        for Id {
+    fn add<'e>(&mut self, entries: impl Iterator<Item = &'e InventoryEntry>, home: Option<&str>) {
+        for ObjectId {
             kind,
             group,
             namespace,
@@ -69,7 +69,7 @@ impl ByKind {
         let mut lines: Vec<_> = kinds
             .iter()
             .take(KINDS_SHOWN)
-            .map(|(kind, names)| format!("{} {kind}: {}", names.len(), some_of(names)))
+            .map(|(kind, names)| format!("{} {kind}: {}", names.len(), abbreviated_list(names)))
             .collect();
         if kinds.len() > KINDS_SHOWN {
             lines.push(format!(
@@ -93,12 +93,12 @@ pub fn require_none(foreign: &BTreeSet<String>, advice: &str) -> Result<()> {
     }
     Err(Error::Other(format!(
         "That would delete objects of another root: {}. Delete those first.\n{advice}",
-        some_of(foreign)
+        abbreviated_list(foreign)
     )))
 }
 
 /// Joins the first few names, and counts the rest.
-fn some_of(names: &BTreeSet<String>) -> String {
+fn abbreviated_list(names: &BTreeSet<String>) -> String {
     let shown = names
         .iter()
         .take(NAMES_SHOWN)
@@ -113,15 +113,15 @@ fn some_of(names: &BTreeSet<String>) -> String {
 }
 
 /// What is deleted along with one object.
-pub struct Losses {
-    id: Id,
-    certain: ByKind,
+pub struct DeletionLosses {
+    id: ObjectId,
+    certain: NamesByKind,
     /// The same objects by their IDs, with the claims first.
     items: BTreeSet<(bool, String)>,
     /// Dependents that have other owners too.
-    shared: ByKind,
+    shared: NamesByKind,
     /// The contents that have this project's mark.
-    own: Vec<Id>,
+    own: Vec<ObjectId>,
     /// The contents that another project manages.
     pub foreign: BTreeSet<String>,
     volume: Option<Diagnostic>,
@@ -129,13 +129,13 @@ pub struct Losses {
     gaps: BTreeMap<String, BTreeSet<String>>,
 }
 
-impl Losses {
-    pub fn of(id: &Id) -> Self {
+impl DeletionLosses {
+    pub fn of(id: &ObjectId) -> Self {
         Self {
             id: id.clone(),
-            certain: ByKind::default(),
+            certain: NamesByKind::default(),
             items: BTreeSet::new(),
-            shared: ByKind::default(),
+            shared: NamesByKind::default(),
             own: Vec::new(),
             foreign: BTreeSet::new(),
             volume: None,
@@ -144,7 +144,7 @@ impl Losses {
     }
 
     /// Adds objects that are certain to be deleted.
-    pub fn add<'e>(&mut self, entries: impl Iterator<Item = &'e Entry>, api: &Api) {
+    pub fn add<'e>(&mut self, entries: impl Iterator<Item = &'e InventoryEntry>, api: &Api) {
         let entries = entries.inspect(|entry| {
             // Deleting a stale record of such an object would leave it alone, so it must match
             // none.
@@ -159,21 +159,21 @@ impl Losses {
                 self.foreign.insert(entry.id.to_string());
             }
         });
-        self.certain.add(entries, home(&self.id));
+        self.certain.add(entries, implied_namespace(&self.id));
     }
 
     /// Adds dependents that are only deleted if their other owners are deleted too.
-    pub fn add_shared<'e>(&mut self, entries: impl Iterator<Item = &'e Entry>) {
-        self.shared.add(entries, home(&self.id));
+    pub fn add_shared<'e>(&mut self, entries: impl Iterator<Item = &'e InventoryEntry>) {
+        self.shared.add(entries, implied_namespace(&self.id));
     }
 
     /// Adds contents that have this project's mark. If there are too many, claims take precedence.
-    pub fn add_own<'e>(&mut self, entries: impl Iterator<Item = &'e Entry>) {
+    pub fn add_own<'e>(&mut self, entries: impl Iterator<Item = &'e InventoryEntry>) {
         self.own.extend(entries.map(|entry| entry.id.clone()));
         self.own.sort_by_key(|id| !is_claim(id));
         if self.own.len() > MAX_OWN {
             self.own.truncate(MAX_OWN);
-            self.add_gaps(&[Gap {
+            self.add_gaps(&[InventoryGap {
                 what: "the objects that this root has kept or forgotten".to_owned(),
                 error: None,
             }]);
@@ -183,7 +183,7 @@ impl Losses {
     /// The warning about a contained `object` with this project's mark. An object that was kept or
     /// forgotten still has the mark. Only the host can tell, so it drops the warning if the plan
     /// deletes the object.
-    fn released(&self, object: &Id, advice: &str) -> Diagnostic {
+    fn released(&self, object: &ObjectId, advice: &str) -> Diagnostic {
         let detail = format!("This root created it, but no longer manages it.\n{advice}");
         Diagnostic::warning(
             format!("Deleting {} also deletes {object}", self.id),
@@ -215,8 +215,8 @@ impl Losses {
         ));
     }
 
-    pub fn add_gaps(&mut self, gaps: &[Gap]) {
-        for Gap { what, error } in gaps {
+    pub fn add_gaps(&mut self, gaps: &[InventoryGap]) {
+        for InventoryGap { what, error } in gaps {
             let reason = match error {
                 None => "there is too much to list".to_owned(),
                 Some(error) if error.code() == Some(403) => {
@@ -243,9 +243,9 @@ impl Losses {
     /// Drops the losses of an object that turns out not to be deleted. The gaps apply to other
     /// objects too.
     pub fn retract(&mut self) {
-        self.certain = ByKind::default();
+        self.certain = NamesByKind::default();
         self.items.clear();
-        self.shared = ByKind::default();
+        self.shared = NamesByKind::default();
         self.foreign.clear();
     }
 
@@ -260,7 +260,7 @@ impl Losses {
             let refusal = (!self.foreign.is_empty()).then(|| {
                 format!(
                     "The apply refuses to do that if {} of another root is still there.\n",
-                    some_of(&self.foreign)
+                    abbreviated_list(&self.foreign)
                 )
             });
             let detail = format!(
@@ -297,7 +297,7 @@ impl Losses {
                 .gaps
                 .iter()
                 .take(NAMES_SHOWN)
-                .map(|(reason, what)| format!("{}: {reason}", some_of(what)))
+                .map(|(reason, what)| format!("{}: {reason}", abbreviated_list(what)))
                 .collect();
             warnings.push(Diagnostic::warning(
                 format!("pravo could not check what else is deleted with {id}"),
@@ -313,7 +313,7 @@ fn path_of(id: &str) -> Path {
 }
 
 /// The namespace that goes without saying in a warning about this object.
-fn home(id: &Id) -> Option<&str> {
+fn implied_namespace(id: &ObjectId) -> Option<&str> {
     if is_namespace(id) {
         Some(&id.name)
     } else {

@@ -4,22 +4,22 @@
 use pravo_sdk::{Diagnostic, DiagnosticExt, Plan};
 use serde_json::Value as Json;
 
-use super::losses::{Losses, is_claim, require_none};
+use super::losses::{DeletionLosses, is_claim, require_none};
 use super::{
     contents, dependents, is_account, is_kept, is_recorded, policy, takes_dependents, volume,
 };
-use crate::api::{Api, found};
+use crate::api::{Api, if_found};
 use crate::body::body;
 use crate::error::Result;
 use crate::fields::added::removable;
 use crate::fields::installed::{intended, last_applied};
-use crate::fields::managers::{Manager, managers};
+use crate::fields::managers::{FieldManager, managers};
 use crate::fields::step;
-use crate::id::{Id, group_of};
-use crate::list::inventory::Gap;
-use crate::manifest::{is_terminating, stored};
-use crate::object::claim::Claim;
-use crate::object::scaling::Scaling;
+use crate::id::{ObjectId, group_of};
+use crate::list::inventory::InventoryGap;
+use crate::manifest::{is_terminating, stored_form};
+use crate::object::claim::OwnershipClaim;
+use crate::object::scaling::ScalingChange;
 use crate::object::{Context, Object, jobs, volumes};
 
 const KEEP: &str = "To leave it in the cluster with all of that, set keep: true.";
@@ -34,7 +34,7 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     };
     let is_namespace = contents::is_namespace(&id);
     let is_definition = contents::is_definition(&id);
-    let mut losses = Losses::of(&id);
+    let mut losses = DeletionLosses::of(&id);
 
     if takes_dependents(&id, object) {
         if is_lost(&id, context) {
@@ -44,18 +44,22 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
             ));
             return Ok(());
         }
-        dependents::of(&id, object.uid(), &mut losses, api);
+        dependents::add_dependents(&id, object.uid(), &mut losses, api);
     }
 
     // Most objects take nothing with them, and need no request of their own.
     if losses.has_any() || is_namespace || is_definition || is_claim(&id) {
-        match doomed(object, &id, context) {
+        match object_to_delete(object, &id, context) {
             Ok(None) => losses.retract(),
-            Ok(Some(_)) if is_namespace => contents::of_namespace(&id.name, &mut losses, api),
-            Ok(Some(live)) if is_definition => contents::of_definition(&live, &mut losses, api),
-            Ok(Some(live)) if is_claim(&id) => volume::of_claim(&live, &mut losses, api),
+            Ok(Some(_)) if is_namespace => {
+                contents::add_namespace_losses(&id.name, &mut losses, api)
+            }
+            Ok(Some(live)) if is_definition => {
+                contents::add_definition_losses(&live, &mut losses, api)
+            }
+            Ok(Some(live)) if is_claim(&id) => volume::add_volume_loss(&live, &mut losses, api),
             Ok(Some(_)) => {}
-            Err(error) => losses.add_gaps(&[Gap {
+            Err(error) => losses.add_gaps(&[InventoryGap {
                 what: "the object itself".to_owned(),
                 error: Some(error),
             }]),
@@ -69,7 +73,7 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     };
     // Namespaces and definitions are checked by the apply. An owner that has just come from another
     // project may have brought its dependents along.
-    if !is_namespace && !is_definition && Claim::load(context).previous_mark.is_none() {
+    if !is_namespace && !is_definition && OwnershipClaim::load(context).previous_mark.is_none() {
         require_none(&losses.foreign, advice)
             .map_err(|error| object.failure("delete", &error, api))?;
     }
@@ -84,12 +88,12 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
 }
 
 /// Whether another project has adopted the object, according to the lists of possible dependents.
-fn is_lost(id: &Id, context: &Context) -> bool {
+fn is_lost(id: &ObjectId, context: &Context) -> bool {
     let api = context.configuration;
     dependents::inventories(id, api)
         .iter()
         .find_map(|inventory| inventory.get(id))
-        .is_some_and(|entry| Claim::load(context).is_lost(&entry.stub, &api.owner))
+        .is_some_and(|entry| OwnershipClaim::load(context).is_lost(&entry.stub, &api.owner))
 }
 
 /// Warns about what each replacement among `plans` loses: Pods, replicas, and fields that others
@@ -101,8 +105,8 @@ pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
         .filter(|(plan, _)| plan.prior.is_none() && !is_kept(&plan.planned))
     {
         let new = &plan.planned;
-        let claim = Claim::load(context);
-        let Some(id) = Id::parse(&claim.id) else {
+        let claim = OwnershipClaim::load(context);
+        let Some(id) = ObjectId::parse(&claim.id) else {
             continue;
         };
 
@@ -116,7 +120,7 @@ pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
         }
 
         // The plan for the deletion reports what cannot be checked.
-        let Ok(Some(live)) = doomed(new, &id, context) else {
+        let Ok(Some(live)) = object_to_delete(new, &id, context) else {
             continue;
         };
 
@@ -126,12 +130,12 @@ pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
                 .push(new.failure("replace", &error, context.configuration));
         }
 
-        let mut losses = Losses::of(&id);
+        let mut losses = DeletionLosses::of(&id);
         if let Some(uid) = live["metadata"]["uid"].as_str()
             && takes_pods
             && !jobs::has_finished(&live)
         {
-            dependents::pods(&id, uid, &mut losses, context.configuration);
+            dependents::add_pods(&id, uid, &mut losses, context.configuration);
         }
         plan.diagnostics
             .0
@@ -141,8 +145,8 @@ pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
             plan.diagnostics
                 .0
                 .extend(lost_fields(&id, &live, new, &claim));
-            let before = stored(live).unwrap_or_default();
-            let scaling = Scaling {
+            let before = stored_form(live).unwrap_or_default();
+            let scaling = ScalingChange {
                 id: &id,
                 before: &before,
                 after: &new.manifest,
@@ -159,16 +163,21 @@ pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
 
 /// Warns about the fields that other people and programs have set, which the new object will not
 /// have.
-fn lost_fields(id: &Id, live: &Json, new: &Object, claim: &Claim) -> Option<Diagnostic> {
+fn lost_fields(
+    id: &ObjectId,
+    live: &Json,
+    new: &Object,
+    claim: &OwnershipClaim,
+) -> Option<Diagnostic> {
     let all = managers(live);
     let applied = last_applied(live);
     let body = body(&new.manifest, &claim.mark).ok()?;
-    let is_other = |manager: &&Manager| {
+    let is_other = |manager: &&FieldManager| {
         !manager.is(claim.manager())
-            && !claim.succeeds(manager, &all)
+            && !claim.inherits_from(manager, &all)
             && !manager.is_control_plane()
     };
-    let line = |manager: &Manager| {
+    let line = |manager: &FieldManager| {
         let paths: Vec<_> = removable(&intended(manager, live, &applied))
             .outside(&body)
             .paths()
@@ -196,7 +205,7 @@ fn lost_fields(id: &Id, live: &Json, new: &Object, claim: &Claim) -> Option<Diag
 }
 
 /// The live object, if a deletion would have any effect on it.
-fn doomed(object: &Object, id: &Id, context: &Context) -> Result<Option<Json>> {
+fn object_to_delete(object: &Object, id: &ObjectId, context: &Context) -> Result<Option<Json>> {
     Ok(
         read(id, object.field(&["apiVersion"]), context.configuration)?
             .filter(|live| is_recorded(live, object, context) && !is_terminating(live)),
@@ -204,14 +213,14 @@ fn doomed(object: &Object, id: &Id, context: &Context) -> Result<Option<Json>> {
 }
 
 /// Reads the object `id`, in `api_version` if the server has its kind there.
-fn read(id: &Id, api_version: &str, api: &Api) -> Result<Option<Json>> {
+fn read(id: &ObjectId, api_version: &str, api: &Api) -> Result<Option<Json>> {
     let is_same_group = !api_version.is_empty() && group_of(api_version) == id.group;
     let kind = if is_same_group {
         api.kind_in_any_version(api_version, &id.kind)
     } else {
         api.search(Some(&id.group), &id.kind)
     };
-    let Some(kind) = found(kind)? else {
+    let Some(kind) = if_found(kind)? else {
         return Ok(None);
     };
     api.get(&api.target(kind, id.namespace.as_deref(), &id.name))

@@ -2,13 +2,13 @@
 
 use serde_json::Value as Json;
 
-use super::losses::Losses;
+use super::losses::DeletionLosses;
 use crate::api::Api;
 use crate::error::Result;
-use crate::list::inventory::Gap;
+use crate::list::inventory::InventoryGap;
 
 /// Adds to `losses` the volume that is bound to `claim`, if its data is deleted with the claim.
-pub fn of_claim(claim: &Json, losses: &mut Losses, api: &Api) {
+pub fn add_volume_loss(claim: &Json, losses: &mut DeletionLosses, api: &Api) {
     let Some(name) = claim["spec"]["volumeName"]
         .as_str()
         .filter(|name| !name.is_empty())
@@ -26,7 +26,7 @@ pub fn of_claim(claim: &Json, losses: &mut Losses, api: &Api) {
             }
         }
         Ok(_) => {}
-        Err(error) => losses.add_gaps(&[Gap {
+        Err(error) => losses.add_gaps(&[InventoryGap {
             what: format!("the reclaim policy of PersistentVolume/{name}"),
             error: Some(error),
         }]),

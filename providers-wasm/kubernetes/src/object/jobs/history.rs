@@ -5,10 +5,10 @@ use pravo_sdk::{Diagnostic, DiagnosticExt};
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-use crate::api::{Api, Target};
+use crate::api::{Api, ObjectTarget};
 use crate::error::Result;
-use crate::id::Id;
-use crate::ready::{Awaited, NotReady};
+use crate::id::ObjectId;
+use crate::ready::{NotReady, WaitConditions};
 
 /// A watch replays the past at once, but its response only arrives when it ends.
 const WATCH_SECONDS: &str = "2";
@@ -23,7 +23,7 @@ const FAILURE_REASONS: [&str; 5] = [
 ];
 
 #[derive(Deserialize)]
-struct Change {
+struct WatchEvent {
     #[serde(rename = "type")]
     kind: String,
     object: Json,
@@ -41,7 +41,7 @@ pub enum JobOutcome {
 }
 
 impl JobOutcome {
-    pub fn of_last_state(job: Json, wait: &Awaited) -> Self {
+    pub fn of_last_state(job: Json, wait: &WaitConditions) -> Self {
         match wait.check(&job) {
             Ok(()) => Self::Ready(job),
             Err(state) => Self::NotReady(state),
@@ -50,7 +50,12 @@ impl JobOutcome {
 }
 
 /// Looks for the last state of the Job that was `last_seen`, and then for its Events.
-pub fn outcome(last_seen: &Json, wait: &Awaited, target: &Target, api: &Api) -> JobOutcome {
+pub fn outcome(
+    last_seen: &Json,
+    wait: &WaitConditions,
+    target: &ObjectTarget,
+    api: &Api,
+) -> JobOutcome {
     if let Some(job) = final_state(last_seen, target, api) {
         return JobOutcome::of_last_state(job, wait);
     }
@@ -73,7 +78,7 @@ pub fn outcome(last_seen: &Json, wait: &Awaited, target: &Target, api: &Api) -> 
 }
 
 /// The warning for [`JobOutcome::Completed`], if the wait asks for more than an Event can show.
-pub fn unverified_wait(wait: &Awaited, id: &Id) -> Option<Diagnostic> {
+pub fn unverified_wait(wait: &WaitConditions, id: &ObjectId) -> Option<Diagnostic> {
     if wait.is_only_completion() {
         return None;
     }
@@ -85,7 +90,7 @@ pub fn unverified_wait(wait: &Awaited, id: &Id) -> Option<Diagnostic> {
 
 /// The Job as it was when it was deleted. The server remembers changes for a few minutes, and the
 /// user may not be allowed to watch.
-fn final_state(last_seen: &Json, target: &Target, api: &Api) -> Option<Json> {
+fn final_state(last_seen: &Json, target: &ObjectTarget, api: &Api) -> Option<Json> {
     let request = Request::get(api.collection_url(&target.kind, target.id.namespace.as_deref()))
         .query("watch", "true")
         .query("fieldSelector", format!("metadata.name={}", target.id.name))
@@ -96,7 +101,7 @@ fn final_state(last_seen: &Json, target: &Target, api: &Api) -> Option<Json> {
         .query("timeoutSeconds", WATCH_SECONDS);
     let response = request.send().ok()?.error_for_status().ok()?;
     let mut changes = serde_json::Deserializer::from_slice(&response.body)
-        .into_iter::<Change>()
+        .into_iter::<WatchEvent>()
         .map_while(std::result::Result::ok);
     changes
         .find(|change| {
@@ -107,7 +112,7 @@ fn final_state(last_seen: &Json, target: &Target, api: &Api) -> Option<Json> {
 }
 
 /// The Events of all Jobs that have had this name.
-pub fn events_by_name(id: &Id, api: &Api) -> Result<Vec<Json>> {
+pub fn events_by_name(id: &ObjectId, api: &Api) -> Result<Vec<Json>> {
     let selector = format!(
         "involvedObject.apiVersion=batch/v1,involvedObject.kind=Job,involvedObject.name={}",
         id.name
@@ -116,7 +121,7 @@ pub fn events_by_name(id: &Id, api: &Api) -> Result<Vec<Json>> {
 }
 
 /// Events outlive their object, by default for an hour.
-fn events(selector: &str, job: &Id, api: &Api) -> Result<Vec<Json>> {
+fn events(selector: &str, job: &ObjectId, api: &Api) -> Result<Vec<Json>> {
     let kind = api.kind("v1", "Event")?;
     api.list(&kind, job.namespace.as_deref(), "", selector)
 }

@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 use super::{expiring_job, time_to_live};
 use crate::api::Api;
 use crate::error::Result;
-use crate::object::claim::Claim;
+use crate::object::claim::OwnershipClaim;
 use crate::object::{Context, Object};
 use crate::refusal::Status;
 
@@ -16,7 +16,7 @@ const SYSTEM: &str = "kube-system";
 
 /// The UIDs of a Job's namespace and of [`SYSTEM`], as far as the user could read them.
 #[derive(Default, Serialize, Deserialize)]
-pub struct Home {
+pub struct JobHome {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     namespace: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -40,14 +40,14 @@ pub fn note(live: &Json, context: &Context) {
     {
         let namespace = uid(name, api).ok().flatten();
         let cluster = uid(SYSTEM, api).ok().flatten();
-        Claim::store_home(context, Home { namespace, cluster });
+        OwnershipClaim::store_home(context, JobHome { namespace, cluster });
     }
 }
 
 /// Calls [`note`] if the record has no home yet, or if its Job was restored from a backup.
 pub fn refresh(refreshed: &Object, earlier_uid: Option<&str>, context: &Context) {
     if let Some(job) = expiring_job(refreshed)
-        && (Claim::load(context).home.is_none() || refreshed.uid() != earlier_uid)
+        && (OwnershipClaim::load(context).home.is_none() || refreshed.uid() != earlier_uid)
     {
         note(&job, context);
     }
@@ -66,7 +66,7 @@ pub fn is_lost(job: &Object, context: &Context) -> Result<bool> {
         }
         found => found?,
     };
-    let home = Claim::load(context).home.unwrap_or_default();
+    let home = OwnershipClaim::load(context).home.unwrap_or_default();
     if let Some((then, now)) = home.namespace.as_ref().zip(namespace.as_ref()) {
         return Ok(then != now);
     }
@@ -77,10 +77,10 @@ pub fn is_lost(job: &Object, context: &Context) -> Result<bool> {
     {
         return Ok(true);
     }
-    let home = Home {
+    let home = JobHome {
         namespace: home.namespace.or(namespace),
         cluster: home.cluster.or(cluster),
     };
-    Claim::store_home(context, home);
+    OwnershipClaim::store_home(context, home);
     Ok(false)
 }

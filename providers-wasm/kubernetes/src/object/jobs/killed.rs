@@ -10,10 +10,10 @@ use pravo_sdk::{Diagnostic, DiagnosticExt, Json as _, Plan};
 use serde_json::{Value as Json, json};
 
 use super::history;
-use crate::api::{Api, Target};
+use crate::api::{Api, ObjectTarget};
 use crate::error::Result;
-use crate::manifest::{part, stored};
-use crate::object::claim::{Claim, Migration};
+use crate::manifest::{stored_form, value_at};
+use crate::object::claim::{Migration, OwnershipClaim};
 use crate::object::{Context, Object, settle};
 
 /// Notes the earlier Jobs in the plan for a new Job that is awaited and deletes itself.
@@ -21,7 +21,7 @@ pub fn note_earlier_jobs(plan: &Plan<Object>, context: &Context) {
     let planned = &plan.planned;
     let deletes_itself = planned.field(&["apiVersion"]) == "batch/v1"
         && planned.field(&["kind"]) == "Job"
-        && !part(&planned.manifest, &["spec", "ttlSecondsAfterFinished"]).is_null();
+        && !value_at(&planned.manifest, &["spec", "ttlSecondsAfterFinished"]).is_null();
     if plan.prior.is_some() || !deletes_itself || planned.wait.is_null() || planned.id.is_missing()
     {
         return;
@@ -29,7 +29,7 @@ pub fn note_earlier_jobs(plan: &Plan<Object>, context: &Context) {
 
     // The note is only needed after a kill, so a plan does not fail without it.
     let uids = earlier_uids(planned, context.configuration).ok();
-    Claim::amend(context, |claim| claim.earlier_jobs = uids);
+    OwnershipClaim::amend(context, |claim| claim.earlier_jobs = uids);
 }
 
 /// The UIDs of the Jobs that have had the planned name, from their Events and the live Job.
@@ -50,8 +50,8 @@ fn job_uid(event: &Json) -> Option<&str> {
 
 /// Completes the record of an interrupted create whose object does not exist. Returns whether it
 /// was a Job that has succeeded, and so must not run again.
-pub fn recover(object: &mut Object, target: &Target, context: &Context) -> Result<bool> {
-    let Some(earlier) = Claim::load(context).earlier_jobs else {
+pub fn recover(object: &mut Object, target: &ObjectTarget, context: &Context) -> Result<bool> {
+    let Some(earlier) = OwnershipClaim::load(context).earlier_jobs else {
         return Ok(false);
     };
     let mut events = match history::events_by_name(&target.id, context.configuration) {
@@ -80,10 +80,10 @@ pub fn recover(object: &mut Object, target: &Target, context: &Context) -> Resul
     job["metadata"]["namespace"] = json!(target.id.namespace);
     job["status"] = json!({"conditions": [{"type": "Complete", "status": "True"}]});
 
-    Claim::store(context, &target.id, &job, Migration::Done);
+    OwnershipClaim::store(context, &target.id, &job, Migration::Done);
     settle::note_if_unready(object, &job, context);
     object.id = target.id.to_string().into();
     object.clear_plan_notes();
-    object.object = stored(job)?;
+    object.object = stored_form(job)?;
     Ok(true)
 }
