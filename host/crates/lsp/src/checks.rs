@@ -108,7 +108,7 @@ impl Workspace {
             .open
             .iter()
             .filter(|(path, document)| PackageId::of(path, document.text.content()) == *id);
-        let open = Vec::from_iter(open.map(|(path, _)| path.clone()));
+        let open: Vec<_> = open.map(|(path, _)| path.clone()).collect();
         let (Some(package), Some(fallback)) = (self.packages.get_mut(id), open.first()) else {
             return Vec::new();
         };

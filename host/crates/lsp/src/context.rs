@@ -57,11 +57,16 @@ impl View<'_> {
     pub(crate) fn locations(&self, locations: &[Location]) -> Vec<lsp::Location> {
         let convert = |run: &[Location]| {
             let path = &run.first()?.path;
-            let (uri, text) = (self.documents.uri(path)?, self.documents.text(path)?);
-            Some(Vec::from_iter(run.iter().map(|location| lsp::Location {
-                uri: uri.clone(),
-                range: text.range(location.range.clone()),
-            })))
+            let uri = self.documents.uri(path)?;
+            let text = self.documents.text(path)?;
+            Some(
+                run.iter()
+                    .map(|location| lsp::Location {
+                        uri: uri.clone(),
+                        range: text.range(location.range.clone()),
+                    })
+                    .collect::<Vec<_>>(),
+            )
         };
         locations
             .chunk_by(|one, other| one.path == other.path)
@@ -113,8 +118,9 @@ impl View<'_> {
         let directories = directories_of(&module.directory)
             .into_iter()
             .filter(|other| other != preview.loader.directory() && has_files(other));
-        let mut paths =
-            Vec::from_iter(directories.filter_map(|directory| module.import_path(&directory)));
+        let mut paths: Vec<_> = directories
+            .filter_map(|directory| module.import_path(&directory))
+            .collect();
         paths.extend(
             reader
                 .module_file()

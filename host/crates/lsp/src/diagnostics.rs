@@ -124,15 +124,14 @@ fn convert(
     } else {
         format!("help: {}", diagnostic.help)
     };
-    let parts = Vec::from_iter(
-        [
-            diagnostic.summary.as_str(),
-            diagnostic.detail.trim_end(),
-            &help,
-        ]
-        .into_iter()
-        .filter(|part| !part.is_empty()),
-    );
+    let parts: Vec<_> = [
+        diagnostic.summary.as_str(),
+        diagnostic.detail.trim_end(),
+        &help,
+    ]
+    .into_iter()
+    .filter(|part| !part.is_empty())
+    .collect();
     lsp::Diagnostic {
         range,
         severity: Some(if diagnostic.is_error() {
@@ -168,16 +167,17 @@ impl Published {
             .map(|file| (file.clone(), Vec::new()))
             .collect();
         let mut outdated = BTreeSet::new();
-        for Finding {
-            file,
-            content,
-            converted,
-            ..
-        } in workspace
+        let findings = workspace
             .packages
             .values()
-            .flat_map(|package| &package.findings)
-        {
+            .flat_map(|package| &package.findings);
+        for finding in findings {
+            let Finding {
+                file,
+                content,
+                converted,
+                ..
+            } = finding;
             let diagnostics = current.entry(file.clone()).or_default();
             if documents
                 .open
@@ -197,12 +197,13 @@ impl Published {
                 .0
                 .get(&file)
                 .is_some_and(|(_, sent)| *sent == diagnostics);
-            let Some(uri) = documents
-                .uri(&file)
-                .filter(|_| checked.contains(&file) || !is_same && !outdated.contains(&file))
-            else {
+            let Some(uri) = documents.uri(&file) else {
                 continue;
             };
+            let should_send = checked.contains(&file) || !is_same && !outdated.contains(&file);
+            if !should_send {
+                continue;
+            }
             if let Some((former, _)) = self.0.remove(&file).filter(|(former, _)| *former != uri) {
                 notifications.push(PublishDiagnosticsParams {
                     uri: former,
@@ -211,9 +212,9 @@ impl Published {
                 });
             }
             let version = documents.open.get(&file).map(|document| document.version);
-            self.0.extend(
-                (!diagnostics.is_empty()).then(|| (file, (uri.clone(), diagnostics.clone()))),
-            );
+            if !diagnostics.is_empty() {
+                self.0.insert(file, (uri.clone(), diagnostics.clone()));
+            }
             notifications.push(PublishDiagnosticsParams {
                 uri,
                 version,

@@ -98,6 +98,8 @@ impl Documents {
 
 /// Opening anything but a regular file could block.
 fn read(path: &Path) -> Option<String> {
-    (path.is_absolute() && path.is_file())
-        .then(|| pravo_files::read_text(path, MAXIMUM_BYTES).ok())?
+    if !path.is_absolute() || !path.is_file() {
+        return None;
+    }
+    pravo_files::read_text(path, MAXIMUM_BYTES).ok()
 }

@@ -127,15 +127,16 @@ fn import_edit(file: &File, text: &str, path: &str) -> (usize, String) {
         )
     };
     let preamble = file.declarations.iter().take_while(is_preamble);
-    match preamble
+    let last_clause = preamble
         .filter(|declaration| {
             matches!(
                 declaration,
                 Declaration::Package(_) | Declaration::Import(_)
             )
         })
-        .last()
-    {
+        .last();
+
+    match last_clause {
         Some(Declaration::Import(import)) => {
             match import.specs.last().map(|spec| end_of_line(spec.span.end)) {
                 Some(end) if end < import.span.end as usize => (end, format!("\n\t{path:?}")),
@@ -175,8 +176,8 @@ fn misspelt_name(view: &View<'_>, finding: &Finding) -> Option<Fix> {
             .iter()
             .map(|item| item.label.as_str())
             .filter(|label| label.chars().all(is_in_word));
-        if let Some(meant) =
-            nearest(name, known.clone()).filter(|_| known.all(|label| label != name))
+        if let Some(meant) = nearest(name, known.clone())
+            && known.all(|label| label != name)
         {
             return Some(Fix {
                 title: format!("Change to {meant}"),
@@ -184,7 +185,10 @@ fn misspelt_name(view: &View<'_>, finding: &Finding) -> Option<Fix> {
                 text: meant.to_owned(),
             });
         }
-        start = rest.starts_with('.').then_some(range.end + 1)?;
+        if !rest.starts_with('.') {
+            return None;
+        }
+        start = range.end + 1;
     }
     None
 }

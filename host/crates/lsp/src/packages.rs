@@ -97,15 +97,14 @@ pub(crate) struct Workspace {
 
 impl Workspace {
     pub(crate) fn new(options: Options) -> Self {
-        let (documents, packages, settings, folders, installations) = Default::default();
         Self {
-            documents,
-            packages,
-            settings,
+            documents: Documents::default(),
+            packages: BTreeMap::new(),
+            settings: Settings::default(),
             forms: Forms::default(),
-            folders,
+            folders: Vec::new(),
             options,
-            installations,
+            installations: Installations::default(),
         }
     }
 
@@ -149,7 +148,8 @@ impl Workspace {
     /// Notes that the settings, or any files on disk, may have changed.
     pub(crate) fn surroundings_changed(&mut self) {
         for package in self.packages.values_mut() {
-            (package.needs_check, package.root) = (true, None);
+            package.needs_check = true;
+            package.root = None;
             package.imports.get_mut().clear();
         }
     }
@@ -168,14 +168,14 @@ impl Workspace {
             PackageId::Directory(directory, name) => (directory, name),
             PackageId::File(path) => return self.with_content(path.clone()).into_iter().collect(),
         };
-        let top = roots::module_of(directory)
-            .filter(|_| !name.is_empty())
-            .unwrap_or(directory);
-        let directories = Vec::from_iter(
-            directory
-                .ancestors()
-                .take_while(|above| above.starts_with(top)),
-        );
+        let top = match roots::module_of(directory) {
+            Some(module) if !name.is_empty() => module,
+            _ => directory,
+        };
+        let directories: Vec<_> = directory
+            .ancestors()
+            .take_while(|above| above.starts_with(top))
+            .collect();
         let mut files = self.files_in(&directories);
         files.retain(|(_, content)| package_clause(content) == name);
         files
@@ -230,9 +230,10 @@ impl Workspace {
             .get(id)
             .and_then(|package| package.root.clone())
             .filter(|root| root != directory);
-        let root = known
-            .filter(|_| !self.is_root(id, directory))
-            .unwrap_or_else(|| self.find_root(id, directory));
+        let root = match known {
+            Some(root) if !self.is_root(id, directory) => root,
+            _ => self.find_root(id, directory),
+        };
         let mut parameters = self.options.parameters.clone();
         parameters.tags = self.settings.tags_over(&parameters.tags);
         let loader = Loader::new(directory, Trust::Reviewed, self.options.environment.clone())?

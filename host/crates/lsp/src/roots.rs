@@ -74,7 +74,9 @@ pub(crate) fn directories_of(module: &Path) -> Vec<PathBuf> {
         let below = entries
             .filter(|entry| !is_skipped(&entry.file_name().to_string_lossy()))
             .map(|entry| entry.path());
-        let mut below = Vec::from_iter(below.filter(|path| !path.join("cue.mod").exists()));
+        let mut below: Vec<_> = below
+            .filter(|path| !path.join("cue.mod").exists())
+            .collect();
         below.sort();
         found.append(&mut below);
     }

@@ -202,12 +202,10 @@ impl<W: Write> Server<W> {
     /// Returns `None` if a pause ends first.
     fn next_event(&mut self) -> Option<Event> {
         if self.queue.is_empty() {
-            let wait = self
-                .next_check
-                .filter(|_| !self.is_checking)
-                .map_or(Duration::MAX, |due| {
-                    due.saturating_duration_since(Instant::now())
-                });
+            let wait = match self.next_check {
+                Some(due) if !self.is_checking => due.saturating_duration_since(Instant::now()),
+                _ => Duration::MAX,
+            };
             self.queue.push_back(match self.events.recv_timeout(wait) {
                 Ok(event) => event,
                 Err(RecvTimeoutError::Timeout) => return None,
@@ -252,7 +250,8 @@ impl<W: Write> Server<W> {
                 "the server is already initialized",
             )),
             (Phase::Running, "shutdown") => {
-                (self.phase, self.next_check) = (Phase::ShutDown, None);
+                self.phase = Phase::ShutDown;
+                self.next_check = None;
                 Ok(Value::Null)
             }
             _ if self.is_cancelled(&request.id) => Err(error(

@@ -147,8 +147,10 @@ impl Text {
 
     /// Returns the text after an edit. What remains of a character that it splits becomes U+FFFD.
     pub(crate) fn edited(&self, range: lsp::Range, new: &str) -> Self {
-        let (start, mut text) = (self.offset(range.start), self.content.to_string());
-        let (first, last) = (self.split_by(range.start), self.split_by(range.end));
+        let start = self.offset(range.start);
+        let mut text = self.content.to_string();
+        let first = self.split_by(range.start);
+        let last = self.split_by(range.end);
         let end = self.offset(range.end) + last.map_or(0, char::len_utf8);
         let remainder = |split: Option<char>| split.map_or("", |_| "\u{fffd}");
         text.replace_range(

@@ -78,7 +78,8 @@ fn replace_lone_surrogates(json: &mut [u8]) {
 
 fn content_length(input: &mut impl BufRead) -> io::Result<Option<u64>> {
     let invalid = |why: String| io::Error::new(ErrorKind::InvalidData, why);
-    let (mut header, mut length) = (input.take(MAXIMUM_HEADER), None);
+    let mut header = input.take(MAXIMUM_HEADER);
+    let mut length = None;
     loop {
         let mut line = String::new();
         if header.read_line(&mut line)? == 0 {

@@ -37,23 +37,35 @@ impl Snapshot {
         file: &Path,
         offset: usize,
     ) -> Completions {
-        let found = self
-            .text(file)
-            .filter(|text| text.is_char_boundary(offset))
-            .and_then(|text| match place(text, offset)? {
-                Place::Word(range) => Some(Completions {
-                    items: self.complete_word(context, file, &range)?,
-                    range,
-                }),
-                Place::String(range) => Some(Completions {
-                    items: self.complete_string(context, file, range.start - 1)?,
-                    range,
-                }),
-            });
-        found.unwrap_or(Completions {
-            range: offset..offset,
-            items: Vec::new(),
-        })
+        self.find_completions(context, file, offset)
+            .unwrap_or(Completions {
+                range: offset..offset,
+                items: Vec::new(),
+            })
+    }
+
+    /// Returns `None` if nothing can be completed at `offset`, as in a comment.
+    fn find_completions(
+        &self,
+        context: &dyn Context,
+        file: &Path,
+        offset: usize,
+    ) -> Option<Completions> {
+        let text = self.text(file)?;
+        if !text.is_char_boundary(offset) {
+            return None;
+        }
+
+        match place(text, offset)? {
+            Place::Word(range) => Some(Completions {
+                items: self.complete_word(context, file, &range)?,
+                range,
+            }),
+            Place::String(range) => Some(Completions {
+                items: self.complete_string(context, file, range.start - 1)?,
+                range,
+            }),
+        }
     }
 
     fn complete_word(
@@ -135,15 +147,19 @@ fn place(text: &str, offset: usize) -> Option<Place> {
         .last()
         .filter(|token| offset <= token.range.end)
     {
-        let (written, is_inside) = (text.get(token.range.clone())?, offset < token.range.end);
+        let written = text.get(token.range.clone())?;
+        let is_inside = offset < token.range.end;
         match token.kind {
             TokenKind::Comment | TokenKind::Attribute | TokenKind::Integer | TokenKind::Float => {
                 return None;
             }
             TokenKind::Interpolation if is_inside => return None,
             TokenKind::String => {
-                let end = token.range.end
-                    - usize::from(is_terminated(written) || written.ends_with('\r'));
+                let end = if is_terminated(written) || written.ends_with('\r') {
+                    token.range.end - 1
+                } else {
+                    token.range.end
+                };
                 let is_simple = written.starts_with('"') && !written.starts_with("\"\"\"");
                 return (is_simple && offset <= end)
                     .then_some(Place::String(token.range.start + 1..end));
@@ -175,7 +191,9 @@ fn inside_quotes(item: Completion) -> Option<Completion> {
 }
 
 fn item(label: &str, text: String, facts: &Facts) -> Completion {
-    let (kind, detail, documentation) = (facts.kind(), facts.detail(), facts.markdown());
+    let kind = facts.kind();
+    let detail = facts.detail();
+    let documentation = facts.markdown();
     Completion {
         label: label.to_owned(),
         text,
@@ -197,7 +215,16 @@ fn plain_item(text: &str, kind: NameKind) -> Completion {
     )
 }
 
-/// The items for one place.
+/// The order in which labels are offered. Fields are compared from the top, and `false` is first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    is_written: bool,
+    presence: Presence,
+    is_deprecated: bool,
+    is_meta: bool,
+}
+
+/// Collects the completions for one cursor position.
 struct List<'a> {
     graph: Graph<'a>,
     cursor: Node<'a>,
@@ -269,12 +296,12 @@ impl<'a> List<'a> {
             }
             let facts = self.graph.describe(field);
             if facts.presence != Presence::ReadOnly {
-                let rank = (
-                    !written.is_empty(),
-                    facts.presence,
-                    facts.deprecation.is_some(),
-                    key.name.starts_with('$'),
-                );
+                let rank = Rank {
+                    is_written: !written.is_empty(),
+                    presence: facts.presence,
+                    is_deprecated: facts.deprecation.is_some(),
+                    is_meta: key.name.starts_with('$'),
+                };
                 found.push((rank, item(&key.name, key.written() + colon, &facts)));
             }
         }
@@ -306,7 +333,9 @@ impl<'a> List<'a> {
                 None
             }
         });
-        if let Some(holder) = holder.filter(|_| keys.len() > DESCRIBED_TYPES) {
+        if let Some(holder) = holder
+            && keys.len() > DESCRIBED_TYPES
+        {
             let facts = Facts {
                 kind: Some(NameKind::Type),
                 type_name: holder.noun().to_owned(),
@@ -328,15 +357,11 @@ impl<'a> List<'a> {
                 ));
             }
         }
-        let evaluated = self
-            .graph
-            .path(vertex)
-            .ok()
-            .filter(|_| !self.graph.is_sensitive(vertex));
-        for field in evaluated
-            .map(|path| self.graph.context.fields(&path))
-            .unwrap_or_default()
-        {
+        let evaluated = match self.graph.path(vertex) {
+            Ok(path) if !self.graph.is_sensitive(vertex) => self.graph.context.fields(&path),
+            _ => Vec::new(),
+        };
+        for field in evaluated {
             let key = Key::regular(&field.name);
             if keys.binary_search(&key).is_err() {
                 found.push((

@@ -23,10 +23,8 @@ impl Facts {
 
     /// One line, such as `string (required, sensitive)`.
     pub(super) fn detail(&self) -> String {
-        let (type_name, traits) = (
-            one_line(&self.type_name, TYPE_LENGTH),
-            one_line(&self.traits.join(", "), TYPE_LENGTH),
-        );
+        let type_name = one_line(&self.type_name, TYPE_LENGTH);
+        let traits = one_line(&self.traits.join(", "), TYPE_LENGTH);
         if traits.is_empty() {
             type_name
         } else {
@@ -112,10 +110,11 @@ impl<'a> Graph<'a> {
         let parts = self.parts(vertex);
         let mut facts = parts.iter().find_map(describe_part).unwrap_or_else(|| {
             // A default is a value, so a sensitive field shows only its kind.
-            let written = declarations
-                .iter()
-                .filter(|_| !is_sensitive)
-                .find_map(|node| written_type(*node));
+            let written = if is_sensitive {
+                None
+            } else {
+                declarations.iter().find_map(|node| written_type(*node))
+            };
             Facts {
                 type_name: written
                     .or_else(|| parts.iter().find_map(kind_of))
@@ -140,9 +139,11 @@ impl<'a> Graph<'a> {
         };
         let is_bare_type = |part: &Part<'a>| matches!(part, Part::Leaf(leaf) if PREDECLARED_TYPES.contains(&leaf.text()));
         if declarations.iter().any(|node| is_output(*node)) {
-            (facts.presence, facts.traits) = (Presence::ReadOnly, vec!["output".to_owned()]);
+            facts.presence = Presence::ReadOnly;
+            facts.traits = vec!["output".to_owned()];
         } else if has(Constraint::Required) {
-            (facts.presence, facts.traits) = (Presence::Required, vec!["required".to_owned()]);
+            facts.presence = Presence::Required;
+            facts.traits = vec!["required".to_owned()];
         } else if has(Constraint::Optional) {
             facts.traits = vec!["optional".to_owned()];
         } else if !parts.is_empty() && parts.iter().all(is_bare_type) {

@@ -121,25 +121,21 @@ impl<'a> Graph<'a> {
         context: &'a dyn Context,
         packages: &'a Packages,
     ) -> Self {
-        let (vertices, files, homes) = Default::default();
-        let (states, frames) = Default::default();
         let mut graph = Self {
             context,
             root: Vertex(0),
             is_exhausted: false,
             packages,
-            states,
-            vertices,
-            frames,
-            files,
-            homes,
+            states: Vec::new(),
+            vertices: Map::default(),
+            frames: Vec::new(),
+            files: Map::default(),
+            homes: Map::default(),
             steps: 0,
             depth: 0,
         };
-        let (root, meta) = (
-            graph.vertex(Origin::Package(String::new())),
-            graph.vertex(Origin::Package(" meta".to_owned())),
-        );
+        let root = graph.vertex(Origin::Package(String::new()));
+        let meta = graph.vertex(Origin::Package(" meta".to_owned()));
         graph.add_files(root, snapshot);
         graph.add_files(meta, &META);
         let fields = Conjunct::Vertex(graph.meta("#Root"));
@@ -504,11 +500,11 @@ impl<'a> Graph<'a> {
             .fields
             .keys()
             .filter(|key| !key.is_definition() && !key.name.starts_with('$'));
-        let steps = Vec::from_iter(
-            keys.cloned()
-                .map(Step::Field)
-                .chain(has_others.then_some(Step::Each)),
-        );
+        let steps: Vec<_> = keys
+            .cloned()
+            .map(Step::Field)
+            .chain(has_others.then_some(Step::Each))
+            .collect();
         steps
             .into_iter()
             .map(|step| self.vertex(Origin::Child(vertex, step)))
@@ -534,16 +530,15 @@ impl<'a> Graph<'a> {
 
     fn sources_in(&mut self, parent: Vertex, step: &Step<'a>) -> Sources<'a> {
         let content = self.content(parent);
-        let (typed, mut sources) = (content.typed.clone(), Sources::default());
+        let typed = content.typed.clone();
+        let mut sources = Sources::default();
         let mut fields = match step {
             Step::Field(key) => content.fields.get(key).cloned().unwrap_or_default(),
             _ => Vec::new(),
         };
         sources.declarations = fields.iter().map(|(field, _)| *field).collect();
-        let (is_declared, work) = (
-            !fields.is_empty(),
-            fields.len() + content.templates.len() + typed.len(),
-        );
+        let is_declared = !fields.is_empty();
+        let work = fields.len() + content.templates.len() + typed.len();
         fields.extend(
             content
                 .templates
@@ -557,15 +552,14 @@ impl<'a> Graph<'a> {
             .iter()
             .filter_map(|(node, _)| node.field())
             .any(|field| field.is_sensitive);
-        let value = |(node, environment): (Node<'a>, Environment)| {
-            Some(Conjunct::Expression(
-                node.at(node.field()?.value),
-                environment,
-            ))
-        };
-        sources
-            .conjuncts
-            .extend(fields.into_iter().filter_map(value));
+        for (node, environment) in fields {
+            if let Some(field) = node.field() {
+                let value = node.at(field.value);
+                sources
+                    .conjuncts
+                    .push(Conjunct::Expression(value, environment));
+            }
+        }
         if *step == Step::Each {
             let mut keys: Vec<Key> = self
                 .content(parent)
@@ -597,23 +591,20 @@ impl<'a> Graph<'a> {
                 sources
                     .conjuncts
                     .push(Conjunct::Part(Part::Shape(member.shape)));
-                sources.conjuncts.extend(
-                    shape
-                        .has_manifest(key)
-                        .then(|| Conjunct::Vertex(self.meta("#Manifest"))),
-                );
+                if shape.has_manifest(key) {
+                    sources
+                        .conjuncts
+                        .push(Conjunct::Vertex(self.meta("#Manifest")));
+                }
             }
             (Part::Shape(shape), _) => {
-                let index = if let Step::Index(index) = step {
-                    *index
-                } else {
-                    0
+                let index = match step {
+                    Step::Index(index) => *index,
+                    _ => 0,
                 };
-                sources.conjuncts.extend(
-                    shape
-                        .element(index)
-                        .map(|element| Conjunct::Part(Part::Shape(element))),
-                );
+                if let Some(element) = shape.element(index) {
+                    sources.conjuncts.push(Conjunct::Part(Part::Shape(element)));
+                }
             }
             (Part::Functions(package), Step::Field(key)) => {
                 let function = package
@@ -648,18 +639,17 @@ impl<'a> Graph<'a> {
 
     /// Literals go first, because the references may lead back to their fields.
     fn expand(&mut self, vertex: Vertex, mut open: Vec<Conjunct<'a>>) {
-        let (mut seen, mut references) = (Set::default(), std::collections::VecDeque::new());
+        let mut seen = Set::default();
+        let mut references = std::collections::VecDeque::new();
         open.reverse();
         while self.spend(1) {
             match open.pop() {
                 Some(Conjunct::Part(part)) => {
-                    let meta = if let Part::Shape(shape) = &part {
-                        shape.meta()
-                    } else {
-                        None
-                    };
-                    references
-                        .extend(meta.map(|definition| Conjunct::Vertex(self.meta(definition))));
+                    if let Part::Shape(shape) = &part
+                        && let Some(definition) = shape.meta()
+                    {
+                        references.push_back(Conjunct::Vertex(self.meta(definition)));
+                    }
                     self.add_part(vertex, part, &mut seen);
                 }
                 Some(Conjunct::Expression(node, environment)) => match node.kind() {

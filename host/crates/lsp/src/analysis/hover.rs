@@ -23,9 +23,10 @@ impl Snapshot {
         });
         // A provider's settings may be credentials even if its schema does not say so.
         let is_shown = !facts.is_sensitive && facts.kind() != NameKind::Provider;
-        let value = path
-            .filter(|_| is_shown)
-            .and_then(|path| context.value(&path));
+        let value = match path {
+            Some(path) if is_shown => context.value(&path),
+            _ => None,
+        };
         let is_declared = vertex.is_some_and(|vertex| !graph.declarations(vertex).is_empty());
         if !is_declared && facts.type_name.is_empty() && value.is_none() {
             return None;

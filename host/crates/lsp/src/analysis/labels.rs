@@ -119,7 +119,8 @@ fn patterns<'a>(graph: &mut Graph<'a>, vertex: Vertex) -> Vec<Node<'a>> {
             None
         }
     });
-    let (mut open, mut found) = (Vec::from_iter(structs), Vec::new());
+    let mut open: Vec<_> = structs.collect();
+    let mut found = Vec::new();
     while let Some(node) = open.pop() {
         match node.kind() {
             Kind::Struct(inner) => open.extend(inner.declarations.iter().map(|id| node.at(*id))),

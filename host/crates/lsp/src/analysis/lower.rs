@@ -81,7 +81,9 @@ impl Lowering {
     }
 
     fn declare(&mut self, name: &str, id: Id) {
-        if let Some(scope) = self.tree.scopes.get_mut(self.scope).filter(|_| name != "_") {
+        if name != "_"
+            && let Some(scope) = self.tree.scopes.get_mut(self.scope)
+        {
             scope.names.insert(name.into(), id);
         }
     }
@@ -156,7 +158,8 @@ impl Lowering {
     }
 
     fn field(&mut self, parent: Id, field: &ast::Field, above: &str) -> Id {
-        let (id, outer) = (self.add(field.span, Some(parent), Kind::Other), self.scope);
+        let id = self.add(field.span, Some(parent), Kind::Other);
+        let outer = self.scope;
         let label = self.label(id, field.label.without_alias());
         if let ast::Label::Alias(alias) = &field.label {
             self.variable(&alias.name, Binding::Alias(id));

@@ -29,11 +29,12 @@ pub(super) fn text(text: &str) -> String {
         {
             out.extend(["`", piece, "`"]);
         } else {
-            out.extend(
-                piece
-                    .chars()
-                    .flat_map(|c| is_special(c).then_some('\\').into_iter().chain([c])),
-            );
+            for c in piece.chars() {
+                if is_special(c) {
+                    out.push('\\');
+                }
+                out.push(c);
+            }
         }
     }
     out
@@ -57,7 +58,8 @@ pub(super) fn paragraphs(paragraphs: impl IntoIterator<Item = String>) -> String
 
 /// Removes the fences and the escapes that this module adds.
 pub(crate) fn plain(markdown: &str) -> String {
-    let (mut lines, mut fence) = (Vec::new(), None);
+    let mut lines = Vec::new();
+    let mut fence = None;
     for line in markdown.lines() {
         match fence {
             Some(open) if line == open => fence = None,
@@ -65,7 +67,7 @@ pub(crate) fn plain(markdown: &str) -> String {
             None if line.starts_with("```") => fence = line.strip_suffix("cue"),
             None => {
                 let pieces = line.split(r"\\").map(|piece| piece.replace('\\', ""));
-                lines.push(Vec::from_iter(pieces).join(r"\"));
+                lines.push(pieces.collect::<Vec<_>>().join(r"\"));
             }
         }
     }

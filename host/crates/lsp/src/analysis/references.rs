@@ -279,7 +279,10 @@ fn role(node: Node<'_>) -> Role {
 
 /// Built-in and generated files have no location.
 fn location(node: Node<'_>) -> Option<Location> {
-    let (_, range) = node.name().filter(|_| node.tree.path.is_absolute())?;
+    if !node.tree.path.is_absolute() {
+        return None;
+    }
+    let (_, range) = node.name()?;
     Some(Location {
         path: node.tree.path.clone(),
         range,

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use pravo_cue::Set;
 use pravo_cue::syntax::lexer::Lexer;
-use pravo_cue::syntax::token::TokenKind as T;
+use pravo_cue::syntax::token::TokenKind;
 use pravo_cue::syntax::{Parsed, any_version, ast};
 use pravo_diag::SourceMap;
 
@@ -163,8 +163,9 @@ fn is_closer(kind: T) -> bool {
 }
 
 fn insert(text: &str, missing: Vec<(usize, &str)>) -> (String, Insertions) {
-    let (mut repaired, mut insertions, mut copied) =
-        (String::with_capacity(text.len()), Vec::new(), 0);
+    let mut repaired = String::with_capacity(text.len());
+    let mut insertions = Vec::new();
+    let mut copied = 0;
     for (offset, piece) in missing {
         repaired.push_str(text.get(copied..offset).unwrap_or_default());
         copied = copied.max(offset);
@@ -220,7 +221,10 @@ fn missing(text: &str, cursor: Option<usize>) -> Vec<(usize, &'static str)> {
 /// The offsets of the brackets that are closed on a line with the same indentation, however the
 /// lines between them are indented.
 fn paired(text: &str, tokens: &[Token]) -> Set<usize> {
-    let (mut paired, mut open, mut indent, mut end) = (Set::default(), Vec::new(), 0, 0);
+    let mut paired = Set::default();
+    let mut open = Vec::new();
+    let mut indent = 0;
+    let mut end = 0;
     for token in tokens {
         indent = indentation(text, end..token.range.start).unwrap_or(indent);
         end = token.range.end;
@@ -228,7 +232,9 @@ fn paired(text: &str, tokens: &[Token]) -> Set<usize> {
             open.push((closer, indent, token.range.start));
         } else if let Some((_, opened, offset)) = open.pop_if(|(closer, ..)| *closer == token.kind)
         {
-            paired.extend((opened == indent).then_some(offset));
+            if opened == indent {
+                paired.insert(offset);
+            }
         }
     }
     paired
@@ -285,9 +291,9 @@ impl Scan {
         };
         self.finish_clause();
         self.append(closer(kind).map_or(")\"", |(_, text)| text));
-        self.unclosed = self
-            .unclosed
-            .saturating_sub(usize::from(kind != T::Interpolation));
+        if kind != T::Interpolation {
+            self.unclosed = self.unclosed.saturating_sub(1);
+        }
     }
 
     fn finish_operand(&mut self) {
@@ -346,7 +352,9 @@ impl Scan {
             T::For | T::If => self.has_clause = true,
             T::Colon if matches!(self.last.kind, T::For | T::If) => self.has_clause = false,
             T::LeftBrace | T::LeftBracket | T::LeftParenthesis => {
-                self.has_clause &= token.kind != T::LeftBrace;
+                if token.kind == T::LeftBrace {
+                    self.has_clause = false;
+                }
                 self.enter(&token);
             }
             T::Interpolation if !written.contains('\n') => self.enter(&token),
@@ -357,9 +365,14 @@ impl Scan {
                 self.append(")");
                 self.open.pop();
             }
-            T::String if !is_terminated(written) => self
-                .missing
-                .push((token.range.end - usize::from(written.ends_with('\r')), "\"")),
+            T::String if !is_terminated(written) => {
+                let end = if written.ends_with('\r') {
+                    token.range.end - 1
+                } else {
+                    token.range.end
+                };
+                self.missing.push((end, "\""));
+            }
             _ => {}
         }
         self.last = token;

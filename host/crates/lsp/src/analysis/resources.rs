@@ -22,7 +22,8 @@ impl Snapshot {
             .iter()
             .map_while(key)
             .fold(root, |parent, key| graph.child(parent, key));
-        let (mut open, mut seen) = (vec![field], Set::default());
+        let mut open = vec![field];
+        let mut seen = Set::default();
         while let Some(vertex) = open.pop() {
             if !seen.insert(vertex) {
                 continue;

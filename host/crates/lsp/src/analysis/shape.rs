@@ -480,9 +480,9 @@ impl<'a> Object<'a> {
             facts.may_replace = !self
                 .documented(name)
                 .is_some_and(|docs| docs.forces_replacement);
-            facts
-                .traits
-                .extend((!facts.may_replace).then(|| "forces replacement".to_owned()));
+            if !facts.may_replace {
+                facts.traits.push("forces replacement".to_owned());
+            }
         }
         facts
     }
@@ -515,10 +515,11 @@ impl<'a> Object<'a> {
             (is_sensitive, "sensitive"),
             (attribute.write_only, "write-only"),
         ];
-        let default = self
-            .documented(name)
-            .and_then(|docs| docs.default.as_ref())
-            .filter(|_| !is_sensitive);
+        let documented = self.documented(name);
+        let default = match documented {
+            Some(docs) if !is_sensitive => docs.default.as_ref(),
+            _ => None,
+        };
         let words = words
             .into_iter()
             .filter(|(applies, _)| *applies)
@@ -555,10 +556,12 @@ impl<'a> Object<'a> {
             (Presence::Optional, "optional")
         };
         let mut traits = vec![word.to_owned()];
-        traits.extend((*min_items > 1).then(|| format!("at least {min_items}")));
-        traits.extend(
-            (*max_items > 0 && written == *nesting).then(|| format!("at most {max_items}")),
-        );
+        if *min_items > 1 {
+            traits.push(format!("at least {min_items}"));
+        }
+        if *max_items > 0 && written == *nesting {
+            traits.push(format!("at most {max_items}"));
+        }
         let facts = Facts {
             presence,
             traits,

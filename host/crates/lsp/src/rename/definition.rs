@@ -30,10 +30,13 @@ impl Rename<'_> {
         if self.target.kind != NameKind::Resource {
             self.check_group(path)?;
         }
-        let labels = Vec::from_iter(path.iter().map(|segment| match segment {
-            Segment::Hidden(name, _) if is_definition(segment) => fields::definition(name),
-            other => other.clone(),
-        }));
+        let labels: Vec<_> = path
+            .iter()
+            .map(|segment| match segment {
+                Segment::Hidden(name, _) if is_definition(segment) => fields::definition(name),
+                other => other.clone(),
+            })
+            .collect();
         let (old, new) = name
             .addresses(&labels)
             .ok_or_else(|| self.refusal(BY_HAND))?;
@@ -76,5 +79,5 @@ fn uses(
                 .is_some_and(|moved| after.contains_key(&moved))
         }));
     }
-    Vec::from_iter(found)
+    found.into_iter().collect()
 }

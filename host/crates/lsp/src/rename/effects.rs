@@ -23,12 +23,10 @@ pub(super) fn check(
         let new = after.get(&moved).ok_or_else(|| {
             format!("{address} depends on its name, and would no longer exist; {BY_HAND}")
         })?;
-        if (
-            &old.type_name,
-            &old.config,
-            old.instance.as_ref().map(new_address),
-        ) != (&new.type_name, &new.config, new.instance.clone())
-        {
+        let is_unchanged = old.type_name == new.type_name
+            && old.config == new.config
+            && old.instance.as_ref().map(new_address) == new.instance;
+        if !is_unchanged {
             return Err(format!(
                 "{address} depends on its name, and would change; {BY_HAND}"
             ));

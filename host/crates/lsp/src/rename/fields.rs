@@ -20,8 +20,16 @@ pub(super) struct Written {
     pub(super) value: Expression,
     /// The number of comprehensions and `@if` attributes around it.
     pub(super) conditions: usize,
-    /// For the `b` of `a: b: 1`, the declaration of `a`, and 2 as the number of labels.
-    pub(super) shorthand: (Range<usize>, usize),
+    pub(super) shorthand: Shorthand,
+}
+
+/// The chain of labels that leads to a field, as `a: b:` does in `a: b: 1`.
+#[derive(Clone)]
+pub(super) struct Shorthand {
+    /// The range of the declaration that the first label starts.
+    pub(super) outermost: Range<usize>,
+    /// The number of labels, including the field's own.
+    pub(super) labels: usize,
 }
 
 #[derive(Default)]
@@ -45,7 +53,7 @@ struct Search<'s> {
 struct Around {
     address: Option<Address>,
     conditions: usize,
-    shorthand: Option<(Range<usize>, usize)>,
+    shorthand: Option<Shorthand>,
 }
 
 impl Fields {
@@ -111,7 +119,11 @@ impl Search<'_> {
 
     fn value(&mut self, value: &Expression, around: &Around) {
         for inner in structs(value) {
-            let shorthand = around.shorthand.clone().filter(|_| inner.open.is_none());
+            let shorthand = if inner.open.is_none() {
+                around.shorthand.clone()
+            } else {
+                None
+            };
             self.declarations(
                 &inner.declarations,
                 &Around {
@@ -123,13 +135,22 @@ impl Search<'_> {
     }
 
     fn field(&mut self, field: &Field, around: &Around) {
-        let Some(segment) = segment(&field.label).filter(|_| field.constraint.is_none()) else {
+        if field.constraint.is_some() {
+            return;
+        }
+        let Some(segment) = segment(&field.label) else {
             return;
         };
-        let shorthand = around.shorthand.clone().map_or_else(
-            || (range(field.span), 1),
-            |(outermost, labels)| (outermost, labels + 1),
-        );
+        let shorthand = match around.shorthand.clone() {
+            Some(outer) => Shorthand {
+                outermost: outer.outermost,
+                labels: outer.labels + 1,
+            },
+            None => Shorthand {
+                outermost: range(field.span),
+                labels: 1,
+            },
+        };
         let written = |address: &Address| Written {
             file: self.file.clone(),
             text: self.text.clone(),

@@ -55,7 +55,8 @@ impl Edits {
         let Some(edits) = self.0.get(path) else {
             return text.clone();
         };
-        let (mut edited, mut done) = (String::new(), 0);
+        let mut edited = String::new();
+        let mut done = 0;
         for (range, new) in edits {
             edited.extend([text.get(done..range.start).unwrap_or_default(), new]);
             done = range.end;
@@ -107,10 +108,8 @@ impl<'v> Rename<'v> {
 
     /// The edits that give it a new name.
     pub(crate) fn to(&self, new_name: &str) -> Result<Edits, Refusal> {
-        let (name, mut edits) = (
-            NewName::parse(&self.target, new_name).map_err(|why| self.refusal(&why))?,
-            Edits::default(),
-        );
+        let name = NewName::parse(&self.target, new_name).map_err(|why| self.refusal(&why))?;
+        let mut edits = Edits::default();
         if name.text == self.target.name {
             return Ok(edits);
         }
@@ -259,17 +258,16 @@ impl<'v> Rename<'v> {
                 edits.shifted(&location.path, location.range.start),
             )
         };
-        let expected = Vec::from_iter(self.occurrences.iter().map(shifted));
+        let expected: Vec<_> = self.occurrences.iter().map(shifted).collect();
+
         let is_kept = expected.first().is_some_and(|(path, offset)| {
             let found = edited.references(self.view, path, *offset);
-            !found.is_partial
-                && expected
-                    == Vec::from_iter(
-                        found
-                            .occurrences
-                            .into_iter()
-                            .map(|one| (one.location.path, one.location.range.start)),
-                    )
+            let starts: Vec<_> = found
+                .occurrences
+                .into_iter()
+                .map(|one| (one.location.path, one.location.range.start))
+                .collect();
+            !found.is_partial && starts == expected
         });
         if is_kept {
             Ok(())
@@ -294,7 +292,7 @@ impl<'v> Rename<'v> {
                     .map_err(|why| self.refusal(&format!("{why}; {BY_HAND}")))?;
             }
         }
-        self.check_effects(&stages, edits, |_| Vec::from_iter(addresses.clone()))
+        self.check_effects(&stages, edits, |_| addresses.iter().cloned().collect())
     }
 
     /// `renamed` gives the old and the new addresses in a stage.
@@ -326,13 +324,12 @@ impl<'v> Rename<'v> {
     /// What the root declares with the editor's tags, and then with each other set of tags that it
     /// mentions and that is valid.
     fn stages(&self) -> Result<Vec<(Preview, Declarations)>, Refusal> {
-        let (own, unchanged) = (
-            self.view
-                .preview
-                .clone()
-                .ok_or_else(|| self.refusal(NOT_A_ROOT))?,
-            Edits::default(),
-        );
+        let own = self
+            .view
+            .preview
+            .clone()
+            .ok_or_else(|| self.refusal(NOT_A_ROOT))?;
+        let unchanged = Edits::default();
         let declarations = self
             .evaluate(&own, &unchanged)
             .map_err(|error| self.refusal(&format!("the root has an error: {error}")))?;
@@ -370,16 +367,15 @@ impl<'v> Rename<'v> {
         if is_body || below.next().is_none() {
             let why = "it has no resources with the variables that were tried, but may have some \
                        under its conditions; rename it by hand";
-            return if !is_body && fields.is_conditional()
+            let may_have_resources = (!is_body && fields.is_conditional())
                 || self
                     .view
                     .snapshot()
-                    .may_hold_resources(self.view, &address.segments())
-            {
-                Err(self.refusal(why))
-            } else {
-                Ok(false)
-            };
+                    .may_hold_resources(self.view, &address.segments());
+            if may_have_resources {
+                return Err(self.refusal(why));
+            }
+            return Ok(false);
         }
         self.check_group(self.target.path.as_deref().unwrap_or_default())
             .map(|()| true)
@@ -454,15 +450,14 @@ fn shown_tags(preview: &Preview, own: Option<&Preview>) -> String {
                 || !own.loader.parameters().tag_files.is_empty()
         })
     };
-    let shown = Vec::from_iter(
-        preview
-            .loader
-            .parameters()
-            .tags
-            .iter()
-            .filter(|tag| !is_own(tag))
-            .map(String::as_str),
-    );
+    let shown: Vec<_> = preview
+        .loader
+        .parameters()
+        .tags
+        .iter()
+        .filter(|tag| !is_own(tag))
+        .map(String::as_str)
+        .collect();
     if shown.is_empty() {
         "of another stage".to_owned()
     } else {

@@ -14,7 +14,7 @@ use pravo_model::{Address, Segment};
 use pravo_specification::previous_address;
 
 use super::Edits;
-use super::fields::{DEFINITION, Fields, Written, range, structs};
+use super::fields::{DEFINITION, Fields, Shorthand, Written, range, structs};
 
 pub(super) fn write(
     fields: &Fields,
@@ -60,7 +60,8 @@ pub(super) fn write_relative(
         last.map(|last| format!("./{last}"))
             .map_err(|error| error.to_string())
     };
-    let (from, to) = (relative(old)?, relative(new)?);
+    let from = relative(old)?;
+    let to = relative(new)?;
     for existing in fields
         .moves
         .iter()
@@ -81,7 +82,8 @@ pub(super) fn write_relative(
 
 /// The value of a `$from`.
 fn value<'a>(addresses: impl Iterator<Item = &'a str>) -> String {
-    match Vec::from_iter(addresses.map(quote)).as_slice() {
+    let quoted: Vec<_> = addresses.map(quote).collect();
+    match quoted.as_slice() {
         [only] => only.clone(),
         all => format!("[{}]", all.join(", ")),
     }
@@ -105,11 +107,15 @@ fn insert_where_missing(
             braces(declaration).is_none(),
         )
     });
-    for declaration in main.map_or_else(|| Vec::from_iter(&fields.declarations), |main| vec![main])
-    {
+    let declarations = match main {
+        Some(main) => vec![main],
+        None => fields.declarations.iter().collect(),
+    };
+
+    for declaration in declarations {
         let is_inside = |existing: &Written| {
             existing.file == declaration.file
-                && range(declaration.value.span()).contains(&existing.shorthand.0.start)
+                && range(declaration.value.span()).contains(&existing.shorthand.outermost.start)
         };
         let covers = |existing: &Written| {
             existing.conditions == 0
@@ -179,21 +185,21 @@ fn braces(declaration: &Written) -> Option<usize> {
 /// Adds a `$from` as the first field between the braces of a declaration. If it has none, another
 /// declaration follows it.
 fn insert(declaration: &Written, address: &Address, value: &str, edits: &mut Edits) {
-    let (text, (outermost, labels)) = (&*declaration.text, &declaration.shorthand);
+    let text = &*declaration.text;
+    let Shorthand { outermost, labels } = &declaration.shorthand;
     let open = braces(declaration);
     let offset = open.unwrap_or(outermost.end);
     let (before, after) = text.split_at_checked(offset).unwrap_or_default();
     let rest = after.split(['\r', '\n']).next().unwrap_or_default();
-    let ends_line = matches!(rest.trim().trim_start_matches(',').trim_start(), rest if rest.is_empty() || rest.starts_with("//"));
+    let remainder = rest.trim().trim_start_matches(',').trim_start();
+    let ends_line = remainder.is_empty() || remainder.starts_with("//");
     let line_break = if text.contains("\r\n") { "\r\n" } else { "\n" };
-    let line = if open.is_some() {
+    let preceding = if open.is_some() {
         before
     } else {
         before.get(..outermost.start).unwrap_or_default()
-    }
-    .rsplit('\n')
-    .next()
-    .unwrap_or_default();
+    };
+    let line = preceding.rsplit('\n').next().unwrap_or_default();
     let indent = line.strip_suffix(line.trim_start()).unwrap_or_default();
 
     let segments = address.segments();

@@ -60,10 +60,8 @@ pub(super) fn code_actions(
                 ..WorkspaceEdit::default()
             });
             if actions.iter().all(|action| action.edit != edit) {
-                let (kind, diagnostics) = (
-                    Some(CodeActionKind::QuickFix),
-                    Some(vec![finding.converted.clone()]),
-                );
+                let kind = Some(CodeActionKind::QuickFix);
+                let diagnostics = Some(vec![finding.converted.clone()]);
                 actions.push(CodeAction {
                     title: fix.title,
                     kind,
@@ -84,15 +82,15 @@ pub(super) fn formatting(
     workspace: &mut Workspace,
     params: DocumentFormattingParams,
 ) -> Answer<Option<Vec<TextEdit>>> {
-    let (documents, uri) = (&workspace.documents, &params.text_document.uri);
+    let documents = &workspace.documents;
+    let uri = &params.text_document.uri;
     let path = documents.path(uri);
-    let Some(document) = documents
-        .open
-        .get(&path)
-        .filter(|_| !documents.out_of_step.contains(&path))
-    else {
+    let Some(document) = documents.open.get(&path) else {
         return Ok(None);
     };
+    if documents.out_of_step.contains(&path) {
+        return Ok(None);
+    }
     let old = document.text.content();
     let (parsed, _) = parse_document(&path, old.clone());
     if parsed.diagnostics.iter().any(Diagnostic::is_error) {
@@ -103,10 +101,8 @@ pub(super) fn formatting(
     // The lines before and after the changes are left alone, so that the cursor and marks stay
     // where they are.
     let start = common_length(old.split_inclusive('\n'), new.split_inclusive('\n'));
-    let (old_rest, new_rest) = (
-        old.get(start..).unwrap_or_default(),
-        new.get(start..).unwrap_or_default(),
-    );
+    let old_rest = old.get(start..).unwrap_or_default();
+    let new_rest = new.get(start..).unwrap_or_default();
     let end = common_length(
         old_rest.split_inclusive('\n').rev(),
         new_rest.split_inclusive('\n').rev(),
@@ -119,10 +115,14 @@ pub(super) fn formatting(
     if new_text.contains(char::REPLACEMENT_CHARACTER) {
         return Ok(None);
     }
-    Ok(Some(Vec::from_iter((**old != new).then(|| TextEdit {
-        range: document.text.range(start..old.len() - end),
-        new_text,
-    }))))
+    let mut edits = Vec::new();
+    if **old != new {
+        edits.push(TextEdit {
+            range: document.text.range(start..old.len() - end),
+            new_text,
+        });
+    }
+    Ok(Some(edits))
 }
 
 fn common_length<'t>(

@@ -151,7 +151,7 @@ pub(super) fn workspace_symbols(
         found: Vec::new(),
     };
     let mut seen = BTreeSet::new();
-    for uri in BTreeMap::from_iter(open).into_values() {
+    for uri in open.collect::<BTreeMap<_, _>>().into_values() {
         let Some(view) = workspace.view(&uri) else {
             continue;
         };

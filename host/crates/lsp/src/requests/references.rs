@@ -22,10 +22,8 @@ pub(super) fn find(
 fn locations(workspace: &mut Workspace, params: &ReferenceParams) -> Option<Vec<lsp::Location>> {
     let at = &params.text_document_position_params;
     let (view, offset) = cursor(workspace, at)?;
-    let (path, own) = (
-        view.path.clone(),
-        PackageId::of(&view.path, view.text.content()),
-    );
+    let path = view.path.clone();
+    let own = PackageId::of(&view.path, view.text.content());
     let mut found = view.snapshot().references(&view, &path, offset).occurrences;
     if let Some(module) = module_of(&path)
         && let Some(field) = view.snapshot().exported(&view, &path, offset)
@@ -48,7 +46,7 @@ fn locations(workspace: &mut Workspace, params: &ReferenceParams) -> Option<Vec<
         }
     }
     found.retain(|one| params.context.include_declaration || one.role != Role::Declaration);
-    let mut locations = Vec::from_iter(found.into_iter().map(|one| one.location));
+    let mut locations: Vec<_> = found.into_iter().map(|one| one.location).collect();
     locations.sort_by(|a, b| (&a.path, a.range.start).cmp(&(&b.path, b.range.start)));
     locations.dedup();
     Some(workspace.view(&at.text_document.uri)?.locations(&locations))

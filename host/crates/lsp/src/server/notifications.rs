@@ -139,7 +139,8 @@ impl<W: Write> Server<W> {
             text_document: item,
         }: DidOpenTextDocumentParams,
     ) {
-        let (path, documents) = (path_of(&item.uri), &mut self.workspace.documents);
+        let path = path_of(&item.uri);
+        let documents = &mut self.workspace.documents;
         if is_cue(&path) {
             documents.out_of_step.remove(&path);
             let text = Text::new(&item.text, documents.encoding);
