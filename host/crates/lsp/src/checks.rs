@@ -100,8 +100,8 @@ impl Workspace {
         Some((id, job))
     }
 
-    /// Keeps the result of a check, and returns the files that it covers. Its diagnostics are
-    /// dropped if the package has changed since.
+    /// Stores the result of a check, and returns the open files that the check covers. If the
+    /// package has changed since the check began, drops the diagnostics and returns no files.
     pub(crate) fn finish(&mut self, id: &PackageId, checked: Checked) -> Vec<PathBuf> {
         let open = self
             .documents
@@ -112,11 +112,13 @@ impl Workspace {
         let (Some(package), Some(fallback)) = (self.packages.get_mut(id), open.first()) else {
             return Vec::new();
         };
+
         let base = if let PackageId::Directory(directory, _) = id {
             directory.clone()
         } else {
             PathBuf::new()
         };
+
         // A check that fails may stop before it has read all imports.
         if checked.values.is_some() || package.directories.len() > MOST_DIRECTORIES {
             package.directories.clear();
@@ -137,6 +139,7 @@ impl Workspace {
                     .insert(import_path.to_owned(), source.text().clone());
             }
         }
+
         // An import that this check was the first to follow may have been edited while it ran.
         package.needs_check |= std::mem::take(&mut package.edited_elsewhere)
             .iter()
@@ -147,6 +150,7 @@ impl Workspace {
         if let Some(values) = checked.values {
             package.values = values;
         }
+
         if package.needs_check {
             Vec::new()
         } else {

@@ -75,6 +75,8 @@ impl View<'_> {
             .collect()
     }
 
+    /// Loads the files of an imported package. A file that does not exist on disk or in the editor
+    /// keeps the path that the loader shows for it.
     fn read_import(&self, import_path: &str) -> Option<Snapshot> {
         let preview = self.preview.as_ref()?;
         let mut reader = preview.reader().ok()?;

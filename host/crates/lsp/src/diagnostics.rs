@@ -44,8 +44,8 @@ pub(crate) fn absolute(directory: &Path, shown: &Path) -> PathBuf {
         })
 }
 
-/// Places the diagnostics of a check. One that points to no file is shown in the first line of
-/// `fallback`.
+/// Locates the diagnostics of a check in their files, and converts them for the editor. A
+/// diagnostic that points to no existing file is shown on the first line of `fallback`.
 pub(crate) fn findings(
     checked: &Checked,
     directory: &Path,
@@ -53,6 +53,7 @@ pub(crate) fn findings(
     documents: &Documents,
 ) -> Vec<Finding> {
     let diagnostics = checked.diagnostics.iter().take(MOST);
+
     let file = |id: FileId| {
         let source = checked.sources.get(id)?;
         let path =
@@ -69,6 +70,7 @@ pub(crate) fn findings(
         .map(|label| label.span.file)
         .collect();
     let files: BTreeMap<FileId, (PathBuf, Text)> = ids.into_iter().filter_map(file).collect();
+
     let Some(fallback) = documents
         .text(fallback)
         .map(|text| (fallback.to_owned(), text))
@@ -76,6 +78,8 @@ pub(crate) fn findings(
         return Vec::new();
     };
     let first_line = 0..fallback.1.content().lines().next().map_or(0, str::len);
+
+    // The first label in a known file gives the position. The others become related information.
     let bytes = |label: &Label| label.span.start as usize..label.span.end as usize;
     let finding = |diagnostic: &Diagnostic| {
         let mut places = diagnostic
@@ -114,6 +118,7 @@ pub(crate) fn findings(
     diagnostics.map(finding).collect()
 }
 
+/// Builds the protocol's diagnostic, whose message joins the summary, the detail and the help.
 fn convert(
     diagnostic: &Diagnostic,
     range: lsp::Range,
@@ -166,6 +171,7 @@ impl Published {
             .chain(checked)
             .map(|file| (file.clone(), Vec::new()))
             .collect();
+
         let mut outdated = BTreeSet::new();
         let findings = workspace
             .packages
@@ -191,6 +197,7 @@ impl Published {
                 diagnostics.push(converted.clone());
             }
         }
+
         let mut notifications = Vec::new();
         for (file, diagnostics) in current {
             let is_same = self
@@ -204,6 +211,9 @@ impl Published {
             if !should_send {
                 continue;
             }
+
+            // If the editor now spells the URI differently, clear the diagnostics under the old
+            // one.
             if let Some((former, _)) = self.0.remove(&file).filter(|(former, _)| *former != uri) {
                 notifications.push(PublishDiagnosticsParams {
                     uri: former,

@@ -96,7 +96,7 @@ impl Documents {
     }
 }
 
-/// Opening anything but a regular file could block.
+/// Reads a regular file at an absolute path. Opening any other kind of file could block.
 fn read(path: &Path) -> Option<String> {
     if !path.is_absolute() || !path.is_file() {
         return None;

@@ -58,7 +58,8 @@ fn name_at(text: &str, offset: usize) -> (&str, &str) {
     )
 }
 
-/// `size: size`. A quoted label hides no outer field. Hidden fields and definitions cannot be quoted.
+/// Fixes the self-reference in `size: size` by quoting the label, which then hides no outer field.
+/// Hidden fields and definitions cannot be quoted.
 fn quoted_label(text: &str, offset: usize) -> Option<Fix> {
     let (name, rest) = name_at(text, offset);
     (!name.is_empty() && !name.starts_with(['_', '#']) && !rest.starts_with('=')).then(|| Fix {
@@ -68,8 +69,8 @@ fn quoted_label(text: &str, offset: usize) -> Option<Fix> {
     })
 }
 
-/// `name: #Type {`. Without a label or a definition before the brace, it is more likely a block in
-/// the style of HCL.
+/// Inserts the `&` that is missing in `name: #Type {`. Without a label or a definition before the
+/// brace, there is no fix, because it is more likely a block in the style of HCL.
 fn missing_ampersand(text: &str, brace: usize) -> Option<Fix> {
     let (before, _) = text
         .split_at_checked(brace)
@@ -86,7 +87,7 @@ fn missing_ampersand(text: &str, brace: usize) -> Option<Fix> {
     })
 }
 
-/// `strings.Join(…)` without the import.
+/// Offers to import each package that has the name at `offset`, as in `strings.Join(…)`.
 fn missing_import(view: &View<'_>, offset: usize) -> Vec<Fix> {
     let (name, rest) = name_at(view.text.content(), offset);
     if !rest.starts_with('.') {
@@ -110,7 +111,7 @@ fn missing_import(view: &View<'_>, offset: usize) -> Vec<Fix> {
         .collect()
 }
 
-/// Where to insert what, to add an import to those that a file has.
+/// The offset and the text of an insertion that adds an import of `path` to `file`.
 fn import_edit(file: &File, text: &str, path: &str) -> (usize, String) {
     let end_of_line = |offset: u32| {
         text.get(offset as usize..)
@@ -157,8 +158,8 @@ fn import_edit(file: &File, text: &str, path: &str) -> (usize, String) {
     }
 }
 
-/// The first name in a label or a chain of selectors that could not be completed there, if
-/// something similar could.
+/// Walks along the label or chain of selectors at the finding, and offers to replace the first name
+/// that completion does not know with a similar one that it does know.
 fn misspelt_name(view: &View<'_>, finding: &Finding) -> Option<Fix> {
     let mut start = finding.range.start;
     for _ in 0..MOST_NAMES {

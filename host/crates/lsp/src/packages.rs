@@ -128,6 +128,7 @@ impl Workspace {
                 .values()
                 .any(|package| package.root.as_deref() == Some(root))
         });
+
         let changed = path.parent().unwrap_or(path);
         for (id, package) in &mut self.packages {
             match id {
@@ -234,6 +235,7 @@ impl Workspace {
             Some(root) if !self.is_root(id, directory) => root,
             _ => self.find_root(id, directory),
         };
+
         let mut parameters = self.options.parameters.clone();
         parameters.tags = self.settings.tags_over(&parameters.tags);
         let loader = Loader::new(directory, Trust::Reviewed, self.options.environment.clone())?
@@ -242,6 +244,7 @@ impl Workspace {
         if let Some(package) = self.packages.get_mut(id) {
             package.root = Some(root);
         }
+
         let repository = directory
             .ancestors()
             .find(|above| above.join(".git").exists())
@@ -255,8 +258,8 @@ impl Workspace {
         }))
     }
 
-    /// Before `pravo init`, a root is recognised by a top-level field such as `$aws` or
-    /// `$settings`.
+    /// Whether a package is a root. Before `pravo init` has run, a root is recognised by a
+    /// top-level field such as `$aws` or `$settings`.
     fn is_root(&self, id: &PackageId, directory: &Path) -> bool {
         is_initialised(directory)
             || self
@@ -265,6 +268,8 @@ impl Workspace {
                 .any(|(_, content)| content.contains("\n$"))
     }
 
+    /// The root whose providers a package uses: an initialised root that may share the package, or
+    /// else the package's own directory.
     fn find_root(&self, id: &PackageId, directory: &Path) -> PathBuf {
         let importers = self
             .packages

@@ -154,6 +154,7 @@ impl<W: Write> Server<W> {
         })
     }
 
+    /// Starts a check if one is due, and handles the next event. Breaks when the session ends.
     fn step(&mut self) -> io::Result<ControlFlow<()>> {
         self.start_check();
         let Some(event) = self.next_event() else {
@@ -178,6 +179,8 @@ impl<W: Write> Server<W> {
         Ok(ControlFlow::Continue(()))
     }
 
+    /// Handles one message from the editor. `is_garbled` means that it had bytes that are not
+    /// UTF-8.
     fn handle(&mut self, message: Message, is_garbled: bool) -> io::Result<ControlFlow<()>> {
         match message {
             Message::Notification(notification) if notification.method == "exit" => {
@@ -199,7 +202,8 @@ impl<W: Write> Server<W> {
         Ok(ControlFlow::Continue(()))
     }
 
-    /// Returns `None` if a pause ends first.
+    /// Waits for the next event, and reads ahead so that cancellations can be seen. Returns `None`
+    /// if a check becomes due first.
     fn next_event(&mut self) -> Option<Event> {
         if self.queue.is_empty() {
             let wait = match self.next_check {
@@ -262,6 +266,7 @@ impl<W: Write> Server<W> {
         }
     }
 
+    /// Whether a cancellation of the request `id` is among the messages that have been read ahead.
     fn is_cancelled(&self, id: &RequestId) -> bool {
         self.queue.iter().any(|event| {
             let Event::Input(Ok(Some(Received::Message(Message::Notification(Notification {
@@ -278,8 +283,8 @@ impl<W: Write> Server<W> {
         })
     }
 
-    /// Reads only the fields that it needs, so that an editor's mistake in another one does no
-    /// harm.
+    /// Answers `initialize`. Reads only the fields that the server needs, so that an editor's
+    /// mistake in another field does no harm.
     fn initialize(&mut self, params: &Value) -> Answer<Value> {
         let list = |pointer| {
             params

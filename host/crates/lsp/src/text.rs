@@ -77,7 +77,8 @@ impl Text {
         &self.content
     }
 
-    /// A position beyond its line or the text stands for the end of that.
+    /// The byte offset of a position. A position beyond its line, or beyond the text, stands for
+    /// the end of the line or the text.
     pub(crate) fn offset(&self, position: Position) -> usize {
         let Some(&start) = self.line_starts.get(position.line as usize) else {
             return self.content.len();
@@ -98,6 +99,7 @@ impl Text {
         start + before.map(char::len_utf8).sum::<usize>()
     }
 
+    /// The line and column of a byte offset, which is first rounded down to a character boundary.
     pub(crate) fn position(&self, offset: usize) -> Position {
         let offset = self.content.floor_char_boundary(offset);
         let line = self

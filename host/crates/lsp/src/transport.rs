@@ -18,7 +18,7 @@ pub(crate) enum Received {
     Unreadable(serde_json::Error),
 }
 
-/// Returns `None` at the end of the input.
+/// Reads one framed message. Returns `None` at the end of the input.
 pub(crate) fn read(input: &mut impl BufRead) -> io::Result<Option<Received>> {
     let Some(length) = content_length(input)? else {
         return Ok(None);
@@ -52,7 +52,8 @@ pub(crate) fn reject(output: &mut impl Write, error: &serde_json::Error) -> io::
     output.flush()
 }
 
-/// JSON allows half of a surrogate pair, and a `String` does not. U+FFFD takes as many columns.
+/// Replaces escapes of unpaired surrogates, which JSON allows and a `String` does not. U+FFFD takes
+/// as many columns.
 fn replace_lone_surrogates(json: &mut [u8]) {
     const REPLACEMENT: &[u8] = br"\ufffd";
     const ESCAPE: usize = REPLACEMENT.len();
@@ -76,6 +77,7 @@ fn replace_lone_surrogates(json: &mut [u8]) {
     }
 }
 
+/// Reads a frame's header, and returns the length of its body, or `None` at the end of the input.
 fn content_length(input: &mut impl BufRead) -> io::Result<Option<u64>> {
     let invalid = |why: String| io::Error::new(ErrorKind::InvalidData, why);
     let mut header = input.take(MAXIMUM_HEADER);

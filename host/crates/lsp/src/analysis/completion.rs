@@ -21,6 +21,7 @@ use super::shape::{Facts, Presence, Shape};
 use super::tree::{Binding, Key, Kind, Node};
 use super::{Completion, Completions, Context, NameKind, Snapshot};
 
+/// The suffix that turns whatever is at the cursor into an identifier. See the module's guide.
 const ENDING: &str = "atCursor";
 
 /// The most types of a provider that are decoded for their documentation.
@@ -31,6 +32,7 @@ const PREDECLARED_FUNCTIONS: [&str; 11] = [
 ];
 
 impl Snapshot {
+    /// What can be written at `offset`, and the range of text that it would replace.
     pub(crate) fn completions(
         &self,
         context: &dyn Context,
@@ -68,6 +70,8 @@ impl Snapshot {
         }
     }
 
+    /// The completions for the identifier at `word`, which may be empty. Parses a copy of the file
+    /// with [`ENDING`] added to the word, to find out what role the word has.
     fn complete_word(
         &self,
         context: &dyn Context,
@@ -100,7 +104,8 @@ impl Snapshot {
         Some(list.items)
     }
 
-    /// `start` is the offset of the opening quotation mark.
+    /// The completions inside the string whose opening quotation mark is at `start`: a quoted
+    /// selector, an import path or a value.
     fn complete_string(
         &self,
         context: &dyn Context,
@@ -130,6 +135,7 @@ impl Snapshot {
     }
 }
 
+/// The text around the cursor that a completion replaces.
 enum Place {
     /// An identifier, which may be empty.
     Word(Range<usize>),
@@ -141,6 +147,8 @@ pub(crate) fn is_in_word(c: char) -> bool {
     c.is_alphanumeric() || matches!(c, '_' | '$' | '#')
 }
 
+/// Finds the word or string at `offset`. Returns `None` in a comment, an attribute, a number, or a
+/// string that is not a plain double-quoted one.
 fn place(text: &str, offset: usize) -> Option<Place> {
     if let Some(token) = tokens(text)
         .take_while(|token| token.range.start < offset)
@@ -232,6 +240,8 @@ struct List<'a> {
 }
 
 impl<'a> List<'a> {
+    /// Offers what can stand in place of a bare identifier: labels, values, the names visible in
+    /// `scope`, and predeclared names, depending on where the identifier is.
     fn identifier(&mut self, scope: usize) {
         match self.cursor.parent().map(|parent| (parent, parent.kind())) {
             // A label without its colon, or an embedding.
@@ -262,9 +272,11 @@ impl<'a> List<'a> {
             .extend(PREDECLARED_FUNCTIONS.map(|name| plain_item(name, NameKind::Function)));
     }
 
-    /// The fields that can still be set in the struct that a node is unified into.
+    /// Offers the fields that can still be set in the struct that `node` is unified into. `colon`
+    /// is appended to the text of each item.
     fn labels(&mut self, node: Node<'a>, colon: &str) {
         let vertex = self.graph.home(node);
+
         let mut found = Vec::new();
         let mut is_group = false;
         for key in self.graph.keys(vertex) {
@@ -282,6 +294,7 @@ impl<'a> List<'a> {
                         .shapes(field)
                         .iter()
                         .any(|shape| shape.body().is_some());
+
             // `a: b: 1` leaves room for `a: c: 2`.
             let is_set = written
                 .iter()
@@ -294,6 +307,7 @@ impl<'a> List<'a> {
             {
                 continue;
             }
+
             let facts = self.graph.describe(field);
             if facts.presence != Presence::ReadOnly {
                 let rank = Rank {
@@ -307,6 +321,8 @@ impl<'a> List<'a> {
         }
         found.sort_by_key(|(rank, _)| *rank);
         self.items.extend(found.into_iter().map(|(_, item)| item));
+
+        // A struct below the root that holds resources is a group, which may have a `$from`.
         let from = Key::regular("$from");
         if is_group && !self.graph.keys(vertex).contains(&from) {
             let group = self.graph.meta("#Group");
@@ -319,13 +335,15 @@ impl<'a> List<'a> {
         }
     }
 
-    /// The fields that can be selected from an operand.
+    /// Offers the fields that can be selected from `operand`.
     fn members(&mut self, operand: Node<'a>) {
         let Some(vertex) = self.graph.meaning(operand) else {
             return;
         };
         let vertex = self.graph.canonical(vertex);
         let keys = self.graph.keys(vertex);
+
+        // Describing a type decodes its schema, so a long list of types gets no documentation.
         let holder = self.graph.shapes(vertex).into_iter().find_map(|shape| {
             if let Shape::Holder(_, holder) = shape {
                 Some(holder)
@@ -346,6 +364,7 @@ impl<'a> List<'a> {
                     .map(|key| item(&key.name, key.written(), &facts)),
             );
         }
+
         let mut found = Vec::new();
         for key in &keys {
             let field = self.graph.child(vertex, key.clone());
@@ -357,6 +376,8 @@ impl<'a> List<'a> {
                 ));
             }
         }
+
+        // The last evaluation also knows the fields that the syntax does not reveal.
         let evaluated = match self.graph.path(vertex) {
             Ok(path) if !self.graph.is_sensitive(vertex) => self.graph.context.fields(&path),
             _ => Vec::new(),
@@ -381,7 +402,8 @@ impl<'a> List<'a> {
         self.items.extend(found.into_iter().map(|(_, item)| item));
     }
 
-    /// Leaves out the hidden fields of other packages, and meta fields that are not set.
+    /// Whether a field is offered as a selector. Hidden fields of other packages, and meta fields
+    /// that are not set, are left out.
     fn can_select(&mut self, key: &Key, field: Vertex) -> bool {
         let declarations = self.graph.declarations(field);
         let is_optional =
@@ -393,7 +415,8 @@ impl<'a> List<'a> {
             || !(key.is_hidden() || is_unset_meta)
     }
 
-    /// Inner scopes come first. A field is not offered as its own value.
+    /// Offers the fields and variables that are visible in `scope`, innermost first, followed by
+    /// the top-level fields of the package's files. A field is not offered as its own value.
     fn names_in_scope(&mut self, scope: usize, is_wanted: impl Fn(NameKind) -> bool) {
         let tree = self.cursor.tree;
         let local = tree.scopes_from(scope).map(|scope| (tree, scope, true));
@@ -466,6 +489,8 @@ impl<'a> List<'a> {
         );
     }
 
+    /// The quoted names of the resource's arguments, if `element` is in
+    /// `$lifecycle.ignore_changes`.
     fn ignorable(&mut self, element: Vertex) -> Option<Vec<String>> {
         let (mut vertex, _) = self.graph.parent(element)?;
         for name in ["ignore_changes", "$lifecycle"] {
@@ -492,6 +517,7 @@ impl<'a> List<'a> {
         )
     }
 
+    /// Offers the paths of all packages that can be imported.
     fn import_paths(&mut self) {
         let native = pravo_specification::package::NATIVE
             .iter()

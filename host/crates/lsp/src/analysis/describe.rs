@@ -59,6 +59,8 @@ impl<'a> Graph<'a> {
         Some(describe_variable(variable, facts))
     }
 
+    /// Describes a field from its schema, or else from its declarations, and adds their doc
+    /// comments.
     pub(super) fn describe(&mut self, vertex: Vertex) -> Facts {
         let declarations = self.declarations(vertex);
         let is_in_sensitive = self.is_sensitive(vertex);
@@ -101,6 +103,8 @@ impl<'a> Graph<'a> {
         false
     }
 
+    /// Describes a field that no schema covers. Infers its type, whether it is required, and
+    /// whether it is deprecated from the way that it is declared.
     fn describe_declared(
         &mut self,
         vertex: Vertex,
@@ -131,6 +135,7 @@ impl<'a> Graph<'a> {
         {
             facts.kind = Some(NameKind::Type);
         }
+
         let has = |constraint| {
             declarations
                 .iter()
@@ -149,6 +154,7 @@ impl<'a> Graph<'a> {
         } else if !parts.is_empty() && parts.iter().all(is_bare_type) {
             facts.presence = Presence::Required;
         }
+
         facts.deprecation = declarations
             .iter()
             .filter_map(|node| node.field())
@@ -158,6 +164,7 @@ impl<'a> Graph<'a> {
     }
 }
 
+/// Describes a variable. `facts` describe the value that it is bound to, if that is known.
 fn describe_variable(variable: &Variable, facts: Facts) -> Facts {
     let (kind, type_name) = match &variable.binding {
         Binding::Import(path) => (NameKind::Module, format!("package {path}")),
@@ -207,6 +214,7 @@ pub(super) fn describe_part(part: &Part<'_>) -> Option<Facts> {
         }
         _ => return None,
     };
+
     let traits = traits.into_iter().map(str::to_owned).collect();
     Some(Facts {
         kind: Some(kind),
@@ -230,6 +238,7 @@ fn is_module(node: Node<'_>) -> bool {
     matches!(node.kind(), Kind::Struct(body) if body.is_module)
 }
 
+/// Whether a field is an output of a Terraform module, which means that it has no `?` or `!`.
 fn is_output(field: Node<'_>) -> bool {
     field.parent().is_some_and(is_module)
         && field
@@ -270,6 +279,7 @@ fn written_type(field: Node<'_>) -> Option<&str> {
     Some(shown.text()).filter(|text| is_type(first) && !text.contains(['{', '\n']))
 }
 
+/// The name of the basic type that a part has, if its syntax or schema shows it.
 fn kind_of<'a>(part: &Part<'a>) -> Option<&'a str> {
     Some(match part {
         Part::Struct(..) => "struct",

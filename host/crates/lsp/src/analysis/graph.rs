@@ -36,6 +36,7 @@ struct Frame<'a> {
     outer: Environment,
 }
 
+/// What identifies a vertex: a package's name, a step from a parent, or an operand expression.
 #[derive(Clone, PartialEq, Eq, Hash)]
 enum Origin<'a> {
     Package(String),
@@ -54,6 +55,7 @@ enum Step<'a> {
     Each,
 }
 
+/// One of the things that are unified into a vertex, after references have been followed.
 #[derive(Clone)]
 pub(super) enum Part<'a> {
     Struct(Node<'a>, Environment),
@@ -65,6 +67,7 @@ pub(super) enum Part<'a> {
     Leaf(Node<'a>),
 }
 
+/// Something that is unified into a vertex, and that may still have to be expanded into parts.
 #[derive(Clone)]
 enum Conjunct<'a> {
     Expression(Node<'a>, Environment),
@@ -168,6 +171,8 @@ impl<'a> Graph<'a> {
         })
     }
 
+    /// Counts `steps` against [`MAXIMUM_STEPS`], and returns whether the request is still within
+    /// it.
     fn spend(&mut self, steps: usize) -> bool {
         self.steps += steps;
         self.is_exhausted |= self.steps > MAXIMUM_STEPS;
@@ -202,6 +207,8 @@ impl<'a> Graph<'a> {
         self.child(Vertex(1), Key::identifier(definition))
     }
 
+    /// The vertex of an imported package, which is loaded on first use. It is empty if loading
+    /// fails.
     fn import(&mut self, path: &str) -> Vertex {
         let package = self.vertex(Origin::Package(format!("/{path}")));
         if self.state(package).sources.is_some() {
@@ -307,6 +314,8 @@ impl<'a> Graph<'a> {
         self.resolve(node, None)
     }
 
+    /// The vertex that `node` stands for in `environment`. Returns `None` for an unbound name, a
+    /// label variable, or when the depth limit is reached.
     fn resolve(&mut self, node: Node<'a>, environment: Environment) -> Option<Vertex> {
         let (operand, step) = match node.kind() {
             Kind::Reference { name, scope }
@@ -511,6 +520,7 @@ impl<'a> Graph<'a> {
             .collect()
     }
 
+    /// What a vertex gets from its parent, which is computed on first use.
     fn sources(&mut self, vertex: Vertex) -> &Sources<'a> {
         if self.state(vertex).sources.is_none() {
             let sources = match self.state(vertex).origin.clone() {
@@ -528,6 +538,8 @@ impl<'a> Graph<'a> {
         self.state(vertex).sources.get_or_insert_default()
     }
 
+    /// Collects the declarations, patterns and schemas of `parent` that apply to its child at
+    /// `step`.
     fn sources_in(&mut self, parent: Vertex, step: &Step<'a>) -> Sources<'a> {
         let content = self.content(parent);
         let typed = content.typed.clone();
@@ -537,6 +549,7 @@ impl<'a> Graph<'a> {
             _ => Vec::new(),
         };
         sources.declarations = fields.iter().map(|(field, _)| *field).collect();
+
         let is_declared = !fields.is_empty();
         let work = fields.len() + content.templates.len() + typed.len();
         fields.extend(
@@ -545,6 +558,7 @@ impl<'a> Graph<'a> {
                 .iter()
                 .filter(|(template, _)| applies(*template, step, is_declared)),
         );
+
         if !self.spend(work) {
             return Sources::default();
         }
@@ -552,6 +566,7 @@ impl<'a> Graph<'a> {
             .iter()
             .filter_map(|(node, _)| node.field())
             .any(|field| field.is_sensitive);
+
         for (node, environment) in fields {
             if let Some(field) = node.field() {
                 let value = node.at(field.value);
@@ -560,6 +575,7 @@ impl<'a> Graph<'a> {
                     .push(Conjunct::Expression(value, environment));
             }
         }
+
         if *step == Step::Each {
             let mut keys: Vec<Key> = self
                 .content(parent)
@@ -580,6 +596,7 @@ impl<'a> Graph<'a> {
         sources
     }
 
+    /// Adds what a schema, a standard package or a list literal contributes to the child at `step`.
     fn add_sources(&mut self, sources: &mut Sources<'a>, part: &Part<'a>, step: &Step<'a>) {
         match (part, step) {
             (Part::Shape(shape), Step::Field(key)) => {
@@ -625,6 +642,7 @@ impl<'a> Graph<'a> {
         }
     }
 
+    /// The parts and fields of a vertex, which is expanded on first use.
     fn content(&mut self, vertex: Vertex) -> &mut Content<'a> {
         if self.state(vertex).content.is_none() {
             // Expanding the parent may expand this vertex, if the parent embeds it.
@@ -637,11 +655,13 @@ impl<'a> Graph<'a> {
         self.state(vertex).content.get_or_insert_default()
     }
 
-    /// Literals go first, because the references may lead back to their fields.
+    /// Turns the conjuncts in `open` into the parts of `vertex`. Literals are added before any
+    /// reference is followed, because the references may lead back to their fields.
     fn expand(&mut self, vertex: Vertex, mut open: Vec<Conjunct<'a>>) {
         let mut seen = Set::default();
         let mut references = std::collections::VecDeque::new();
         open.reverse();
+
         while self.spend(1) {
             match open.pop() {
                 Some(Conjunct::Part(part)) => {
@@ -703,7 +723,8 @@ impl<'a> Graph<'a> {
         }
     }
 
-    /// Returns the environment inside the part, unless the vertex has it already.
+    /// Adds a part to a vertex, and returns the environment inside the part. Returns `None` if
+    /// `seen` shows that the vertex already has the part.
     fn add_part(
         &mut self,
         vertex: Vertex,
@@ -732,6 +753,8 @@ impl<'a> Graph<'a> {
         Some(None)
     }
 
+    /// Adds the fields of a struct literal to `vertex`, and returns the environment for their
+    /// values.
     fn add_fields(&mut self, vertex: Vertex, literal: Node<'a>, outer: Environment) -> Environment {
         let Kind::Struct(body) = literal.kind() else {
             return outer;
@@ -739,6 +762,8 @@ impl<'a> Graph<'a> {
         if !self.spend(body.declarations.len()) {
             return outer;
         }
+
+        // A frame is needed unless the literal is unified into the vertex where it is written.
         let is_elsewhere = outer.is_some() || self.home(literal) != vertex;
         let environment = is_elsewhere.then(|| {
             self.frames.push(Frame {

@@ -10,12 +10,15 @@ use super::tree::Key;
 use super::{Context, Hover, NameKind, Snapshot, markdown};
 
 impl Snapshot {
+    /// The type, documentation and last evaluated value of the name at `offset`. Returns `None` if
+    /// nothing is known about the name. Sensitive values are never shown.
     pub(crate) fn hover(&self, context: &dyn Context, file: &Path, offset: usize) -> Option<Hover> {
         let node = self.tree(file)?.name_at(offset)?;
         let (name, range) = node.name()?;
         let packages = Packages::new();
         let mut graph = Graph::new(self, context, &packages);
         let facts = graph.describe_name(node)?;
+
         let vertex = graph.meaning(node);
         let path = vertex.and_then(|vertex| {
             let canonical = graph.canonical(vertex);
@@ -27,10 +30,12 @@ impl Snapshot {
             Some(path) if is_shown => context.value(&path),
             _ => None,
         };
+
         let is_declared = vertex.is_some_and(|vertex| !graph.declarations(vertex).is_empty());
         if !is_declared && facts.type_name.is_empty() && value.is_none() {
             return None;
         }
+
         let label = if node.tree.slice(&range).ends_with('"') {
             Key::regular(name).written()
         } else {
@@ -41,6 +46,7 @@ impl Snapshot {
         } else {
             format!("{label}: {}", one_line(&facts.type_name, 400))
         };
+
         let paragraphs = [
             markdown::code(&heading),
             markdown::text(&facts.traits.join(", ")),

@@ -69,7 +69,8 @@ impl Snapshot {
             .map(location)
     }
 
-    /// Looks in this package, and in the imported files that declare the field.
+    /// Finds a use of the struct `key` as a whole, in this package or in the imported files that
+    /// declare the struct.
     fn use_as_whole<'a>(
         &'a self,
         graph: &mut Graph<'a>,
@@ -136,8 +137,8 @@ fn is_label_variable(node: Node<'_>) -> bool {
     matches!(node.kind(), Kind::Variable(variable) if matches!(variable.binding, Binding::Label))
 }
 
-/// A use of a name that does not just select one member. Names are not resolved, which errs on the
-/// safe side.
+/// Finds a use of `name` in `tree` that could observe the struct's labels or members, unlike the
+/// selection of one field. Names are not resolved, which errs on the safe side.
 fn use_as_whole<'a>(tree: &'a Tree, name: &str, reads: Reads) -> Option<Node<'a>> {
     let harmless_operand = |node: Node<'_>| match node.kind() {
         Kind::Select { operand, .. } => Some(*operand),

@@ -57,6 +57,8 @@ impl Lowering {
         self.insertions.original(span.start as usize)..self.insertions.original(span.end as usize)
     }
 
+    /// Appends a node and returns its id. A node with children is added as [`Kind::Other`] and
+    /// completed with [`Self::set`], so that parents come before their children.
     fn add(&mut self, span: Span, parent: Option<Id>, kind: Kind) -> Id {
         self.tree.nodes.push(Syntax {
             range: self.range(span),
@@ -88,6 +90,7 @@ impl Lowering {
         }
     }
 
+    /// Turns the node `id` into a variable, and declares the variable in the current scope.
     fn bind(&mut self, id: Id, name: &str, span: Span, binding: Binding, documentation: String) {
         self.set(
             id,
@@ -116,7 +119,8 @@ impl Lowering {
         self.bind(id, &name, span, Binding::Import(path), String::new());
     }
 
-    /// `above` is the documentation of the `a` in `a: b: 1`, which belongs to `b`.
+    /// Lowers the body of the struct `parent`. `above` is the documentation of the `a` in `a: b:
+    /// 1`, which belongs to `b`.
     fn declarations(&mut self, parent: Id, declarations: &[Declaration], above: &str) -> Struct {
         if let Some(scope) = self.tree.scopes.get_mut(self.scope) {
             scope.literal = Some(parent);
@@ -157,6 +161,8 @@ impl Lowering {
         lowered
     }
 
+    /// Lowers a field with its label, aliases and value. `above` is the documentation that the
+    /// field inherits in `a: b: 1`.
     fn field(&mut self, parent: Id, field: &ast::Field, above: &str) -> Id {
         let id = self.add(field.span, Some(parent), Kind::Other);
         let outer = self.scope;
@@ -172,6 +178,7 @@ impl Lowering {
                 .filter(|key| key.name != "_")
                 .for_each(|key| self.variable(key, Binding::Label));
         }
+
         let documentation = above.to_owned() + &documentation(&field.comments);
         let value = match &field.value {
             Expression::Struct(chain) if chain.open.is_none() => {
@@ -188,6 +195,7 @@ impl Lowering {
             value => self.expression(value, Some(id)),
         };
         self.scope = outer;
+
         let lowered = Field {
             label,
             label_range: self.range(field.label.without_alias().span()),
@@ -206,7 +214,8 @@ impl Lowering {
         id
     }
 
-    /// A pattern opens a scope, because its aliases are visible only in its value.
+    /// Lowers the label of `field`, and declares it if it is an identifier. A pattern opens a
+    /// scope, which the caller closes, because its aliases are visible only in the field's value.
     fn label(&mut self, field: Id, label: &ast::Label) -> Label {
         match label {
             ast::Label::Identifier(identifier) => {
@@ -216,6 +225,8 @@ impl Lowering {
             ast::Label::Literal(text) => Label::Named(Key::regular(&literal::label(&text.text))),
             ast::Label::Interpolation(text) => {
                 self.operands(&text.expressions);
+
+                // The text around the interpolations narrows down which names the label can have.
                 let plain = |piece: Option<&str>| {
                     piece
                         .filter(|piece| !piece.contains(['\\', '"']))
@@ -262,6 +273,7 @@ impl Lowering {
         Kind::Struct(lowered)
     }
 
+    /// Lowers a comprehension. The variables of its clauses are not visible in its fallback.
     fn comprehension(&mut self, id: Id, comprehension: &ast::Comprehension) -> Kind {
         let outer = self.scope;
         comprehension
@@ -279,6 +291,7 @@ impl Lowering {
         Kind::Comprehension(bodies)
     }
 
+    /// Lowers a clause of a comprehension, and opens a scope if the clause binds variables.
     fn clause(&mut self, clause: &Clause) {
         let (name, value) = match clause {
             Clause::For(clause) => {
@@ -309,12 +322,14 @@ impl Lowering {
         );
     }
 
+    /// Lowers expressions that are not unified into the node that contains them.
     fn operands<'e>(&mut self, operands: impl IntoIterator<Item = &'e Expression>) {
         for operand in operands {
             self.expression(operand, None);
         }
     }
 
+    /// Lowers expressions that contribute their values to `parent`.
     fn parts<'e>(
         &mut self,
         parent: Id,
@@ -340,6 +355,7 @@ impl Lowering {
         id
     }
 
+    /// Lowers the children of the expression whose node is `id`, and returns that node's kind.
     fn kind(&mut self, id: Id, expression: &Expression) -> Kind {
         match expression {
             Expression::Identifier(identifier) => Kind::Reference {

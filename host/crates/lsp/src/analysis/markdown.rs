@@ -13,8 +13,8 @@ fn printable(text: &str) -> String {
         .collect()
 }
 
-/// Keeps emphasis, lists and inline code. Every `<` and `[` is escaped, so the result does not
-/// depend on how an editor parses the rest.
+/// Escapes untrusted text, but keeps emphasis, lists and inline code. Every `<` and `[` is escaped,
+/// so the result does not depend on how an editor parses the rest.
 pub(super) fn text(text: &str) -> String {
     let text = printable(text);
     let is_special = |c: char| matches!(c, '<' | '[' | '\\');

@@ -59,7 +59,7 @@ impl Packages {
         }
     }
 
-    /// Returns `None` if there are too many.
+    /// Stores a package for the rest of the request. Returns `None` after [`MAXIMUM_PACKAGES`].
     pub(super) fn keep(&self, package: Imported) -> Option<&Imported> {
         let slot = self.slots.get(self.used.replace(self.used.get() + 1))?;
         Some(slot.get_or_init(|| Box::new(package)))

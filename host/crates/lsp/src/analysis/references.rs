@@ -181,7 +181,8 @@ impl<'a> Graph<'a> {
         }
     }
 
-    /// An attribute that only a schema declares, such as `pet.id`, leads to its resource.
+    /// The declarations of a field. For an attribute that only a schema declares, such as `pet.id`,
+    /// those of the nearest declared parent, which is usually its resource.
     fn nearest_declarations(&mut self, mut vertex: Vertex) -> Vec<Node<'a>> {
         loop {
             let declarations = self.declarations(vertex);
@@ -196,6 +197,7 @@ impl<'a> Graph<'a> {
         }
     }
 
+    /// The path of a field whose label is written at that path, or the reason why there is none.
     fn declared_path(&mut self, vertex: Vertex) -> Result<Vec<Segment>, NoPath> {
         let declarations = self.declarations(vertex);
         if self.schema_facts(vertex).is_some()
@@ -229,6 +231,7 @@ impl<'a> Graph<'a> {
     }
 }
 
+/// Decides which occurrences of a name stand for one subject.
 struct Search<'a> {
     subject: Subject<'a>,
     homes: Set<Vertex>,
@@ -277,7 +280,7 @@ fn role(node: Node<'_>) -> Role {
     }
 }
 
-/// Built-in and generated files have no location.
+/// Where a node's name is written. Built-in and generated files have no location.
 fn location(node: Node<'_>) -> Option<Location> {
     if !node.tree.path.is_absolute() {
         return None;

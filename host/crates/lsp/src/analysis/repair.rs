@@ -42,6 +42,7 @@ impl Insertions {
     }
 }
 
+/// Parses a text, and repairs it first if it has errors. The line at `cursor` is never blanked.
 pub(super) fn parse(text: &Arc<str>, cursor: Option<usize>) -> Repaired {
     let Parsed { file, diagnostics } = parse_text(text.clone());
     if diagnostics.is_empty() {
@@ -162,6 +163,7 @@ fn is_closer(kind: T) -> bool {
     matches!(kind, T::RightBrace | T::RightBracket | T::RightParenthesis)
 }
 
+/// Inserts each piece at its offset, and records how to map offsets back to the original text.
 fn insert(text: &str, missing: Vec<(usize, &str)>) -> (String, Insertions) {
     let mut repaired = String::with_capacity(text.len());
     let mut insertions = Vec::new();
@@ -176,7 +178,8 @@ fn insert(text: &str, missing: Vec<(usize, &str)>) -> (String, Insertions) {
     (repaired, Insertions(insertions))
 }
 
-/// What to insert where, in order.
+/// The pieces that would complete unfinished brackets, strings, operands and clauses, each with the
+/// offset at which to insert it, in order.
 fn missing(text: &str, cursor: Option<usize>) -> Vec<(usize, &'static str)> {
     let tokens: Vec<Token> = tokens(text)
         .filter(|token| token.kind != T::Comment)
@@ -184,6 +187,7 @@ fn missing(text: &str, cursor: Option<usize>) -> Vec<(usize, &'static str)> {
     let count =
         |is_counted: fn(T) -> bool| tokens.iter().filter(|token| is_counted(token.kind)).count();
     let unclosed = count(|kind| closer(kind).is_some()).saturating_sub(count(is_closer));
+
     let mut scan = Scan {
         unclosed,
         paired: paired(text, &tokens),
@@ -196,6 +200,7 @@ fn missing(text: &str, cursor: Option<usize>) -> Vec<(usize, &'static str)> {
         },
         has_clause: false,
     };
+
     for token in tokens {
         if let Some(indent) = indentation(text, scan.last.range.end..token.range.start) {
             // An editor may not have indented the cursor's line yet.
@@ -211,6 +216,7 @@ fn missing(text: &str, cursor: Option<usize>) -> Vec<(usize, &'static str)> {
         let written = text.get(token.range.clone()).unwrap_or_default();
         scan.token(token, written);
     }
+
     scan.start_line(T::EndOfFile, 0);
     while !scan.open.is_empty() {
         scan.close();
@@ -258,6 +264,7 @@ impl Open {
     }
 }
 
+/// Walks through the tokens of a file, and collects the pieces that are missing.
 struct Scan {
     paired: Set<usize>,
     /// How many more brackets the file opens than it closes. Only that many are closed because of
@@ -285,6 +292,7 @@ impl Scan {
         });
     }
 
+    /// Inserts the end of the innermost open bracket or interpolation.
     fn close(&mut self) {
         let Some(Open { kind, .. }) = self.open.pop() else {
             return;
@@ -296,6 +304,7 @@ impl Scan {
         }
     }
 
+    /// Inserts `_` if the last token needs an operand after it.
     fn finish_operand(&mut self) {
         if matches!(self.last.kind, T::Period | T::Colon | T::Bind | T::In)
             || self.last.kind.binary().is_some()
@@ -305,12 +314,15 @@ impl Scan {
         }
     }
 
+    /// Inserts an empty body if a comprehension is waiting for one.
     fn finish_clause(&mut self) {
         if std::mem::take(&mut self.has_clause) {
             self.append(" {}");
         }
     }
 
+    /// Finishes whatever the indentation of a new line shows to have ended. `first` is the kind of
+    /// the line's first token.
     fn start_line(&mut self, first: T, indent: usize) {
         if indent <= self.indent || self.last.kind == T::Period {
             self.finish_operand();
@@ -335,6 +347,8 @@ impl Scan {
         self.indent = indent;
     }
 
+    /// Tracks the bracket, string or clause that a token starts or ends. `written` is the token's
+    /// text.
     fn token(&mut self, token: Token, written: &str) {
         let in_interpolation = self
             .open
@@ -378,6 +392,8 @@ impl Scan {
         self.last = token;
     }
 
+    /// Handles a closing bracket, after closing any unclosed brackets inside the one that it
+    /// matches.
     fn closed_by(&mut self, kind: T) {
         while self.unclosed > 0
             && self

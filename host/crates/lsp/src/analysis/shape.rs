@@ -61,6 +61,7 @@ impl Holder {
     }
 }
 
+/// A part of a provider's schema that a field can stand for.
 #[derive(Clone)]
 pub(super) enum Shape<'a> {
     Package(&'a Provider),
@@ -191,6 +192,7 @@ impl<'a> Shape<'a> {
         }
     }
 
+    /// The field `key` of this shape, with what the schema says about it.
     pub(super) fn member(&self, key: &Key) -> Option<Member<'a>> {
         match self {
             Self::Package(provider) => (*key == Key::identifier("#Provider"))
@@ -239,6 +241,7 @@ fn value(kind: &Type) -> Member<'_> {
     }
 }
 
+/// Describes the block of one of a provider's types, or its configuration if `owner` is `None`.
 fn body<'a>(provider: &'a Provider, owner: Option<(Holder, Name)>, block: &'a Block) -> Member<'a> {
     let type_name = owner.as_ref().map_or_else(
         || format!("provider {}", provider.name),
@@ -264,6 +267,7 @@ fn body<'a>(provider: &'a Provider, owner: Option<(Holder, Name)>, block: &'a Bl
     }
 }
 
+/// Looks up the type, action or function `name` among those that `holder` lists.
 fn type_in<'a>(provider: &'a Provider, holder: Holder, name: &Name) -> Option<Member<'a>> {
     let found = match holder {
         Holder::Types(kind) => provider.schema.get(kind, name)?,
@@ -299,6 +303,7 @@ fn argument(parameter: &str) -> String {
     }
 }
 
+/// Describes the field `name` of a function call: one of the parameters, or `result`.
 fn parameter<'a>(function: &'a FunctionSchema, name: &str) -> Option<Member<'a>> {
     let (kind, presence, word, documentation) = match function
         .parameters
@@ -392,7 +397,8 @@ impl<'a> Object<'a> {
         }
     }
 
-    /// The fields of a body that pravo adds, and whose content depends on the schema.
+    /// The fields that pravo adds to a body and whose content depends on the schema: holders such
+    /// as `#Resource` in a provider instance, and `$object` and `$import` in a type.
     fn special(&self, key: &Key) -> Option<Member<'a>> {
         let schema = &*self.provider.schema;
         let (shape, facts) = match (&self.owner, key.name.as_str()) {
@@ -442,9 +448,11 @@ impl<'a> Object<'a> {
             }
             _ => return None,
         };
+
         Some(Member { shape, facts })
     }
 
+    /// The object for the nested attribute or block `name`.
     fn below(
         &self,
         name: &str,
@@ -487,6 +495,7 @@ impl<'a> Object<'a> {
         facts
     }
 
+    /// Describes an attribute of this object: its type, traits and documentation.
     fn attribute(&self, name: &str, attribute: &'a Attribute) -> Member<'a> {
         let is_sensitive = self.is_sensitive || attribute.sensitive;
         let (shape, type_name) = match &attribute.kind {
@@ -495,6 +504,7 @@ impl<'a> Object<'a> {
                 nested(*nesting, self.below(name, inner, None, is_sensitive))
             }
         };
+
         // The environment may supply any setting of a Terraform provider.
         let is_lenient = self.owner.is_none()
             && self.path.is_empty()
@@ -508,6 +518,7 @@ impl<'a> Object<'a> {
             } => Presence::ReadOnly,
             _ => Presence::Optional,
         };
+
         let words = [
             (presence == Presence::Required, "required"),
             (presence == Presence::Optional, "optional"),
@@ -524,6 +535,7 @@ impl<'a> Object<'a> {
             .into_iter()
             .filter(|(applies, _)| *applies)
             .map(|(_, word)| word.to_owned());
+
         let facts = Facts {
             presence,
             traits: words
@@ -576,6 +588,7 @@ impl<'a> Object<'a> {
     }
 }
 
+/// The shape of an object with the given nesting, and the name of its type.
 fn nested(nesting: Nesting, object: Object<'_>) -> (Shape<'_>, String) {
     let collection = match nesting {
         Nesting::Single | Nesting::Group => return (Shape::Object(object), "struct".to_owned()),

@@ -23,6 +23,7 @@ impl Snapshot {
     }
 }
 
+/// The outline of the fields and `let`s in `node`. `depth` counts the fields around it.
 fn symbols<'a>(graph: &mut Graph<'a>, node: Node<'a>, depth: usize) -> Vec<Symbol> {
     let inner = match node.kind() {
         Kind::Struct(body) => &body.declarations,
@@ -40,6 +41,7 @@ fn symbols<'a>(graph: &mut Graph<'a>, node: Node<'a>, depth: usize) -> Vec<Symbo
         .collect()
 }
 
+/// The outline entry for a field or variable, with its children. Other nodes have none.
 fn symbol<'a>(graph: &mut Graph<'a>, node: Node<'a>, depth: usize) -> Option<Symbol> {
     let (label, kind, children) = match node.kind() {
         Kind::Field(field) if depth < MAXIMUM_DEPTH => {

@@ -19,8 +19,8 @@ impl Rename<'_> {
         (is_field && self.view.snapshot().may_hold_resources(self.view, path)).then_some(path)
     }
 
-    /// Adds a relative `$from`. In a root, it also checks that every object is kept as it is. The
-    /// callers of another package are not known.
+    /// Adds a relative `$from` for the field at `path`. In a root, also checks that every object is
+    /// kept as it is. That cannot be checked in another package, whose callers are not known.
     pub(super) fn keep_objects_of_definition(
         &self,
         path: &[Segment],

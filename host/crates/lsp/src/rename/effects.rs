@@ -18,6 +18,7 @@ pub(super) fn check(
             .find_map(|(old, new)| address.rebase(old, new))
             .unwrap_or_else(|| address.clone())
     };
+
     for (address, old) in before {
         let moved = new_address(address);
         let new = after.get(&moved).ok_or_else(|| {
@@ -34,6 +35,8 @@ pub(super) fn check(
         if !old.is_managed {
             continue;
         }
+
+        // The state may have the record at its present address or at any earlier one.
         if let Some(lost) = old
             .previous
             .iter()
@@ -45,6 +48,8 @@ pub(super) fn check(
                  edited; {BY_HAND}"
             ));
         }
+
+        // A `$from` elsewhere must not claim an address that the rename brings into use.
         let is_taken = |from: &&Address| {
             renamed
                 .iter()
@@ -57,6 +62,7 @@ pub(super) fn check(
             ));
         }
     }
+
     if after.len() == before.len() {
         Ok(())
     } else {

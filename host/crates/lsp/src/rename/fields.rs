@@ -57,6 +57,8 @@ struct Around {
 }
 
 impl Fields {
+    /// Finds the declarations of `target` in a package, and the `$from` fields above, at and below
+    /// it.
     pub(super) fn below(snapshot: &Snapshot, target: &Address) -> Self {
         let mut found = Self::default();
         for (file, text) in snapshot.files() {
@@ -134,6 +136,8 @@ impl Search<'_> {
         }
     }
 
+    /// Records a field if it is a `$from` or declares the target, and descends into it if it is
+    /// above, at or below the target. Optional and required fields are skipped.
     fn field(&mut self, field: &Field, around: &Around) {
         if field.constraint.is_some() {
             return;
@@ -159,6 +163,7 @@ impl Search<'_> {
             conditions: around.conditions,
             shorthand: shorthand.clone(),
         };
+
         let address = match &around.address {
             Some(owner) if segment == Segment::Field("$from".to_owned()) => {
                 return self.found.moves.push(written(owner));
@@ -171,6 +176,7 @@ impl Search<'_> {
         else {
             return;
         };
+
         if address == *self.target {
             self.found.declarations.push(written(&address));
         }

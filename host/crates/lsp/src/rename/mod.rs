@@ -51,6 +51,7 @@ impl Edits {
         );
     }
 
+    /// The text of the file `path` after its edits.
     fn applied(&self, path: &Path, text: &Arc<str>) -> Arc<str> {
         let Some(edits) = self.0.get(path) else {
             return text.clone();
@@ -86,6 +87,8 @@ pub(crate) struct Rename<'v> {
 }
 
 impl<'v> Rename<'v> {
+    /// Prepares to rename the name at `offset`. Refuses if not all of its uses can be found, or if
+    /// no new name would be safe.
     pub(crate) fn at(view: &'v View<'v>, offset: usize) -> Result<Self, Refusal> {
         let target = view
             .snapshot()
@@ -106,7 +109,8 @@ impl<'v> Rename<'v> {
         Ok(rename)
     }
 
-    /// The edits that give it a new name.
+    /// The edits that rename the target to `new_name`, including the `$from` fields that keep its
+    /// objects.
     pub(crate) fn to(&self, new_name: &str) -> Result<Edits, Refusal> {
         let name = NewName::parse(&self.target, new_name).map_err(|why| self.refusal(&why))?;
         let mut edits = Edits::default();
@@ -135,6 +139,7 @@ impl<'v> Rename<'v> {
         self.target.path == Err(NoPath::Variable)
     }
 
+    /// Refuses a target that cannot be renamed safely, whatever the new name is.
     fn check_target(&self) -> Result<(), Refusal> {
         let is_definition = self.target.name.trim_start_matches('_').starts_with('#');
         let why = match &self.target.path {
@@ -186,6 +191,7 @@ impl<'v> Rename<'v> {
                 (None, None) => return self.check_owner(),
             },
         };
+
         Err(self.refusal(&why))
     }
 
@@ -204,8 +210,8 @@ impl<'v> Rename<'v> {
         })
     }
 
-    /// The files of a directory are also part of the roots below it, which this rename does not
-    /// see.
+    /// Refuses if other roots may share the renamed files: through a link, from a parent directory,
+    /// or as part of the same package in a directory below. This rename does not see those roots.
     fn check_owner(&self) -> Result<(), Refusal> {
         let PackageId::Directory(directory, package) =
             PackageId::of(&self.view.path, self.view.text.content())
@@ -243,8 +249,8 @@ impl<'v> Rename<'v> {
         }
     }
 
-    /// The new name must stand for the same field or variable in all of its places, and in no
-    /// others.
+    /// Checks that, after `edits`, the new name stands for the same field or variable in all of its
+    /// places, and in no others.
     fn check_bindings(&self, edits: &Edits) -> Result<(), Refusal> {
         let edited = Snapshot::new(
             self.view
@@ -295,7 +301,9 @@ impl<'v> Rename<'v> {
         self.check_effects(&stages, edits, |_| addresses.iter().cloned().collect())
     }
 
-    /// `renamed` gives the old and the new addresses in a stage.
+    /// Evaluates each stage with `edits` applied, and refuses if anything but the names would
+    /// change. `renamed` gives the old and new addresses from a stage's declarations before and
+    /// after.
     fn check_effects(
         &self,
         stages: &[(Preview, Declarations)],
@@ -350,6 +358,9 @@ impl<'v> Rename<'v> {
         Ok([(own, declarations)].into_iter().chain(others).collect())
     }
 
+    /// Whether the field at `address` needs a `$from`, as a managed resource or a group does.
+    /// Refuses if the field may have resources that no stage shows, or if a group cannot take a
+    /// `$from`.
     fn needs_move(
         &self,
         address: &Address,
@@ -381,7 +392,8 @@ impl<'v> Rename<'v> {
             .map(|()| true)
     }
 
-    /// A `$from` is a regular field of a group, so nothing may use the group as a whole.
+    /// Refuses if any code uses the group at `path` as a whole, because that code would see the new
+    /// `$from` as a member.
     fn check_group(&self, path: &[Segment]) -> Result<(), Refusal> {
         match self.view.snapshot().member_reader(self.view, path) {
             Some(at) => Err(self.refusal(&format!(
@@ -393,6 +405,7 @@ impl<'v> Rename<'v> {
         }
     }
 
+    /// What the root declares with `edits` applied to its files.
     fn evaluate(&self, preview: &Preview, edits: &Edits) -> Result<Declarations, String> {
         let mut overlay = self.view.documents.overlay();
         self.view
@@ -432,7 +445,8 @@ impl<'v> Rename<'v> {
     }
 }
 
-/// Names the field, but not the message, which may quote a secret.
+/// Summarises an error. An evaluation error names only the field, because its message may quote a
+/// secret.
 fn describe(error: &Error) -> String {
     match error.diagnostics.first() {
         Some(first) if first.code == codes::CUE_EVAL && !first.path.is_empty() => {
@@ -442,7 +456,8 @@ fn describe(error: &Error) -> String {
     }
 }
 
-/// The tags of a preview that are not the editor's own, which may be secret.
+/// The tags of a preview, for a message. The editor's own tags are left out, since they may be
+/// secret.
 fn shown_tags(preview: &Preview, own: Option<&Preview>) -> String {
     let is_own = |tag: &&String| {
         own.is_some_and(|own| {

@@ -16,6 +16,8 @@ use pravo_specification::previous_address;
 use super::Edits;
 use super::fields::{DEFINITION, Fields, Shorthand, Written, range, structs};
 
+/// Adds the edits that record a move from `old` to `new`: rewrites each `$from` at or below `old`,
+/// and gives the field one if it has none. Fails if a relevant `$from` is not a literal.
 pub(super) fn write(
     fields: &Fields,
     old: &Address,
@@ -89,7 +91,8 @@ fn value<'a>(addresses: impl Iterator<Item = &'a str>) -> String {
     }
 }
 
-/// The field has to have its `$from` under every condition under which it exists.
+/// Gives the field at `old` a `$from` under every condition under which it exists. One
+/// unconditional declaration suffices; otherwise each declaration needs its own.
 fn insert_where_missing(
     fields: &Fields,
     old: &Address,
@@ -217,6 +220,7 @@ fn insert(declaration: &Written, address: &Address, value: &str, edits: &mut Edi
             ),
         });
     let prefix: String = written_labels.map(|label| format!("{label}: ")).collect();
+
     let (offset, inserted) = match (open, ends_line) {
         (Some(_), true) => (
             offset + rest.len(),

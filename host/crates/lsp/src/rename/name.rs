@@ -59,7 +59,8 @@ impl NewName {
         }
     }
 
-    /// What replaces `old`, or `None` if the name cannot be written there.
+    /// The text that replaces the occurrence `old`, quoted if need be. Returns `None` if the
+    /// occurrence is a reference and the new name is not an identifier.
     pub(super) fn written(&self, role: Role, old: &str) -> Option<String> {
         let is_bare = self.is_identifier && !old.ends_with('"');
         match role {

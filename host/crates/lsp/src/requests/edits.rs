@@ -16,6 +16,8 @@ use crate::packages::Workspace;
 /// The most diagnostics that one request gets fixes for.
 const MOST_FINDINGS: usize = 20;
 
+/// Offers quick fixes for the diagnostics on the requested lines, unless the text has changed since
+/// they were found.
 pub(super) fn code_actions(
     workspace: &mut Workspace,
     params: CodeActionParams,
@@ -30,12 +32,14 @@ pub(super) fn code_actions(
     else {
         return Ok(None);
     };
+
     let is_current =
         |finding: &&Finding| finding.file == view.path && finding.content == *view.text.content();
     let is_on_lines = |finding: &&Finding| {
         finding.converted.range.start.line <= params.range.end.line
             && params.range.start.line <= finding.converted.range.end.line
     };
+
     let mut actions = Vec::<CodeAction>::new();
     for finding in view
         .package
@@ -76,8 +80,8 @@ pub(super) fn code_actions(
     Ok(Some(actions.into_iter().map(Into::into).collect()))
 }
 
-/// Leaves a file with syntax errors as it is, without an error, because editors format on every
-/// save.
+/// Formats a document with at most one edit. A file with syntax errors is left as it is, without an
+/// error, because editors format on every save.
 pub(super) fn formatting(
     workspace: &mut Workspace,
     params: DocumentFormattingParams,
@@ -91,6 +95,7 @@ pub(super) fn formatting(
     if documents.out_of_step.contains(&path) {
         return Ok(None);
     }
+
     let old = document.text.content();
     let (parsed, _) = parse_document(&path, old.clone());
     if parsed.diagnostics.iter().any(Diagnostic::is_error) {
@@ -98,6 +103,7 @@ pub(super) fn formatting(
     }
     let new = format_file(&parsed.file, old, Format { simplify: false })
         .replace('\n', document.text.line_break());
+
     // The lines before and after the changes are left alone, so that the cursor and marks stay
     // where they are.
     let start = common_length(old.split_inclusive('\n'), new.split_inclusive('\n'));
@@ -111,7 +117,8 @@ pub(super) fn formatting(
         .get(..new_rest.len() - end)
         .unwrap_or_default()
         .to_owned();
-    // It may stand for something else in the editor, such as half of a surrogate pair.
+
+    // U+FFFD may stand for something else in the editor, such as half of a surrogate pair.
     if new_text.contains(char::REPLACEMENT_CHARACTER) {
         return Ok(None);
     }
@@ -125,6 +132,7 @@ pub(super) fn formatting(
     Ok(Some(edits))
 }
 
+/// The length in bytes of the lines that two sequences start with in common.
 fn common_length<'t>(
     old: impl Iterator<Item = &'t str>,
     new: impl Iterator<Item = &'t str>,

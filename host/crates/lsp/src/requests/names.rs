@@ -187,6 +187,7 @@ impl Search {
         deprecated,
         reason = "the struct has no default, so its deprecated field has to be named"
     )]
+    /// Collects the matching symbols of one file, at any depth. `container` names their parent.
     fn add(&mut self, symbols: Vec<Symbol>, container: &str, uri: &Uri, text: &Text) {
         for Symbol {
             name,

@@ -19,6 +19,8 @@ pub(super) fn find(
     Ok(locations(workspace, &params))
 }
 
+/// The occurrences of the name at the cursor, in its own package and, for a field, in the other
+/// packages of the module.
 fn locations(workspace: &mut Workspace, params: &ReferenceParams) -> Option<Vec<lsp::Location>> {
     let at = &params.text_document_position_params;
     let (view, offset) = cursor(workspace, at)?;

@@ -64,6 +64,8 @@ pub(super) fn rename(
     )
 }
 
+/// Prepares a rename at a position, passes it to `answer`, and turns a refusal into the protocol's
+/// error. Fails while any document is out of step with the editor.
 fn with_rename<T>(
     workspace: &mut Workspace,
     at: &TextDocumentPositionParams,

@@ -55,6 +55,8 @@ fn decode<T: DeserializeOwned>(params: Value) -> Answer<T> {
 }
 
 impl<W: Write> Server<W> {
+    /// Handles a notification. If one with a document's text is garbled or cannot be applied, the
+    /// document is marked as out of step.
     pub(super) fn notice(
         &mut self,
         Notification { method, params }: Notification,
@@ -156,6 +158,7 @@ impl<W: Write> Server<W> {
         }
     }
 
+    /// Applies `didChange`. A change that replaces the whole text brings the document back in step.
     fn change(
         &mut self,
         Changes {
