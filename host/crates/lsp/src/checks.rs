@@ -19,7 +19,7 @@ use crate::server::spawn;
 /// The most directories that are remembered from checks that failed.
 const MOST_DIRECTORIES: usize = 1_000;
 
-pub(crate) enum Job {
+pub(crate) enum CheckJob {
     Evaluate(Box<Preview>),
     Parse(PathBuf, Arc<str>),
     Fail(Error),
@@ -28,8 +28,8 @@ pub(crate) enum Job {
 /// Starts the thread, which calls `report` once for each job and ends when the sender is dropped.
 pub(crate) fn start(
     report: impl Fn(PackageId, Checked) + Send + 'static,
-) -> io::Result<Sender<(PackageId, Job)>> {
-    let (sender, jobs) = channel::<(PackageId, Job)>();
+) -> io::Result<Sender<(PackageId, CheckJob)>> {
+    let (sender, jobs) = channel::<(PackageId, CheckJob)>();
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()
         .build()?;
@@ -62,7 +62,7 @@ pub(crate) fn parse_document(path: &Path, text: Arc<str>) -> (Parsed, SourceMap)
     (parse_file(&sources, file, &Options { version }), sources)
 }
 
-impl Job {
+impl CheckJob {
     async fn run(self) -> Checked {
         match self {
             Self::Evaluate(preview) => preview.check().await,
@@ -81,7 +81,7 @@ impl Job {
 
 impl Workspace {
     /// Takes the next package that has changed since its last check began.
-    pub(crate) fn next_job(&mut self) -> Option<(PackageId, Job)> {
+    pub(crate) fn next_job(&mut self) -> Option<(PackageId, CheckJob)> {
         let (id, package) = self
             .packages
             .iter_mut()
@@ -90,12 +90,12 @@ impl Workspace {
         package.edited_elsewhere.clear();
         let id = id.clone();
         let job = match (&id, self.preview(&id)) {
-            (PackageId::File(path), _) => Job::Parse(
+            (PackageId::File(path), _) => CheckJob::Parse(
                 path.clone(),
                 self.documents.content(path).unwrap_or_default(),
             ),
-            (_, Ok(preview)) => Job::Evaluate(Box::new(preview?)),
-            (_, Err(error)) => Job::Fail(error),
+            (_, Ok(preview)) => CheckJob::Evaluate(Box::new(preview?)),
+            (_, Err(error)) => CheckJob::Fail(error),
         };
         Some((id, job))
     }

@@ -19,7 +19,7 @@ use crate::roots::directories_of;
 use crate::text::Text;
 
 /// An open document. It is also the [`Context`] for its package's snapshot.
-pub(crate) struct View<'w> {
+pub(crate) struct DocumentView<'w> {
     pub(crate) path: PathBuf,
     pub(crate) text: Text,
     pub(crate) documents: &'w Documents,
@@ -32,13 +32,13 @@ pub(crate) struct View<'w> {
 
 impl Workspace {
     /// Returns `None` if the document is not open.
-    pub(crate) fn view(&mut self, uri: &Uri) -> Option<View<'_>> {
+    pub(crate) fn view(&mut self, uri: &Uri) -> Option<DocumentView<'_>> {
         let path = self.documents.path(uri);
         let text = self.documents.open.get(&path)?.text.clone();
         let id = PackageId::of(&path, text.content());
         self.refresh(&id);
         let preview = self.preview(&id).ok().flatten();
-        Some(View {
+        Some(DocumentView {
             path,
             text,
             documents: &self.documents,
@@ -48,7 +48,7 @@ impl Workspace {
     }
 }
 
-impl View<'_> {
+impl DocumentView<'_> {
     pub(crate) fn snapshot(&self) -> &Snapshot {
         &self.package.snapshot
     }
@@ -134,7 +134,7 @@ impl View<'_> {
     }
 }
 
-impl Context for View<'_> {
+impl Context for DocumentView<'_> {
     fn schema(&self, import_path: &str) -> Option<Arc<ProviderSchema>> {
         self.preview
             .as_ref()?

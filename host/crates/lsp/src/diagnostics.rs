@@ -16,7 +16,7 @@ use crate::packages::Workspace;
 use crate::text::Text;
 
 /// The most diagnostics that are shown for a package.
-const MOST: usize = 1_000;
+const MAXIMUM_DIAGNOSTICS: usize = 1_000;
 
 /// A diagnostic at its main place.
 pub(crate) struct Finding {
@@ -52,7 +52,7 @@ pub(crate) fn findings(
     fallback: &Path,
     documents: &Documents,
 ) -> Vec<Finding> {
-    let diagnostics = checked.diagnostics.iter().take(MOST);
+    let diagnostics = checked.diagnostics.iter().take(MAXIMUM_DIAGNOSTICS);
 
     let file = |id: FileId| {
         let source = checked.sources.get(id)?;
@@ -154,9 +154,9 @@ fn convert(
 
 /// The diagnostics that the editor has, and the URIs that they were sent for.
 #[derive(Default)]
-pub(crate) struct Published(BTreeMap<PathBuf, (Uri, Vec<lsp::Diagnostic>)>);
+pub(crate) struct PublishedDiagnostics(BTreeMap<PathBuf, (Uri, Vec<lsp::Diagnostic>)>);
 
-impl Published {
+impl PublishedDiagnostics {
     /// Returns the notifications for the files whose diagnostics have changed, and for the
     /// `checked` ones in any case.
     pub(crate) fn update(

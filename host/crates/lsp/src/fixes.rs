@@ -8,7 +8,7 @@ use pravo_diag::{codes, nearest};
 use pravo_specification::package::package_name;
 
 use crate::analysis::{Context as _, is_in_word, parse_text};
-use crate::context::View;
+use crate::context::DocumentView;
 use crate::diagnostics::Finding;
 
 /// The codes of errors that a misspelt name causes.
@@ -31,7 +31,7 @@ pub(crate) struct Fix {
 }
 
 /// The fixes for a finding whose text is still that of the document.
-pub(crate) fn fixes(view: &View<'_>, finding: &Finding) -> Vec<Fix> {
+pub(crate) fn fixes(view: &DocumentView<'_>, finding: &Finding) -> Vec<Fix> {
     let code = finding.original.code.as_str();
     let mut fixes = Vec::new();
     if code == codes::CUE_SYNTAX {
@@ -88,7 +88,7 @@ fn missing_ampersand(text: &str, brace: usize) -> Option<Fix> {
 }
 
 /// Offers to import each package that has the name at `offset`, as in `strings.Join(…)`.
-fn missing_import(view: &View<'_>, offset: usize) -> Vec<Fix> {
+fn missing_import(view: &DocumentView<'_>, offset: usize) -> Vec<Fix> {
     let (name, rest) = name_at(view.text.content(), offset);
     if !rest.starts_with('.') {
         return Vec::new();
@@ -160,7 +160,7 @@ fn import_edit(file: &File, text: &str, path: &str) -> (usize, String) {
 
 /// Walks along the label or chain of selectors at the finding, and offers to replace the first name
 /// that completion does not know with a similar one that it does know.
-fn misspelt_name(view: &View<'_>, finding: &Finding) -> Option<Fix> {
+fn misspelt_name(view: &DocumentView<'_>, finding: &Finding) -> Option<Fix> {
     let mut start = finding.range.start;
     for _ in 0..MOST_NAMES {
         let (name, rest) = name_at(&finding.content, start);

@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::analysis::markdown;
 
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Forms {
+pub(crate) struct ClientCapabilities {
     pub(crate) hover: Markup,
     pub(crate) completion: Markup,
     pub(crate) has_nested_symbols: bool,
@@ -19,7 +19,7 @@ pub(crate) enum Markup {
     Markdown,
 }
 
-impl Forms {
+impl ClientCapabilities {
     /// Reads the parameters of `initialize`.
     pub(crate) fn announced_in(params: &Value) -> Self {
         let capability = |path: &str| params.pointer(&format!("/capabilities/textDocument/{path}"));

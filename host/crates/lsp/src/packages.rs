@@ -13,7 +13,7 @@ use pravo_workspace::{Error, Loader, Trust};
 use crate::analysis::Snapshot;
 use crate::diagnostics::Finding;
 use crate::documents::Documents;
-use crate::forms::Forms;
+use crate::forms::ClientCapabilities;
 use crate::roots::{self, Installations};
 use crate::server::Options;
 use crate::settings::Settings;
@@ -88,7 +88,7 @@ pub(crate) struct Workspace {
     pub(crate) documents: Documents,
     pub(crate) packages: BTreeMap<PackageId, Package>,
     pub(crate) settings: Settings,
-    pub(crate) forms: Forms,
+    pub(crate) forms: ClientCapabilities,
     /// The folders that are open in the editor.
     pub(crate) folders: Vec<PathBuf>,
     options: Options,
@@ -101,7 +101,7 @@ impl Workspace {
             documents: Documents::default(),
             packages: BTreeMap::new(),
             settings: Settings::default(),
-            forms: Forms::default(),
+            forms: ClientCapabilities::default(),
             folders: Vec::new(),
             options,
             installations: Installations::default(),

@@ -19,10 +19,10 @@ use pravo_workspace::preview::Checked;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
-use crate::checks::{self, Job};
-use crate::diagnostics::Published;
+use crate::checks::{self, CheckJob};
+use crate::diagnostics::PublishedDiagnostics;
 use crate::documents::path_of;
-use crate::forms::Forms;
+use crate::forms::ClientCapabilities;
 use crate::packages::{PackageId, Workspace};
 use crate::requests::{self, Answer, error};
 use crate::text::Encoding;
@@ -67,11 +67,11 @@ struct Server<W> {
     output: W,
     phase: Phase,
     workspace: Workspace,
-    published: Published,
+    published: PublishedDiagnostics,
     can_watch_files: bool,
     events: Receiver<Event>,
     queue: VecDeque<Event>,
-    jobs: Sender<(PackageId, Job)>,
+    jobs: Sender<(PackageId, CheckJob)>,
     is_checking: bool,
     /// When the pause after the latest change ends.
     next_check: Option<Instant>,
@@ -129,13 +129,13 @@ impl<W: Write> Server<W> {
         options: Options,
         output: W,
         events: Receiver<Event>,
-        jobs: Sender<(PackageId, Job)>,
+        jobs: Sender<(PackageId, CheckJob)>,
     ) -> Self {
         Self {
             output,
             phase: Phase::Starting,
             workspace: Workspace::new(options),
-            published: Published::default(),
+            published: PublishedDiagnostics::default(),
             can_watch_files: false,
             events,
             queue: VecDeque::new(),
@@ -304,7 +304,7 @@ impl<W: Write> Server<W> {
             .map(|uri| path_of(&Uri::from(uri)))
             .filter(|folder| folder.is_absolute())
             .collect();
-        self.workspace.forms = Forms::announced_in(params);
+        self.workspace.forms = ClientCapabilities::announced_in(params);
         self.can_watch_files = params
             .pointer("/capabilities/workspace/didChangeWatchedFiles/dynamicRegistration")
             == Some(&Value::Bool(true));

@@ -15,9 +15,9 @@ use pravo_model::Type;
 
 use super::describe::{PREDECLARED_TYPES, is_shorthand};
 use super::graph::{Graph, Part, Vertex};
-use super::packages::Packages;
+use super::packages::PackageArena;
 use super::repair::{is_terminated, tokens};
-use super::shape::{Facts, Presence, Shape};
+use super::shape::{NameFacts, Presence, Shape};
 use super::tree::{Binding, Key, Kind, Node};
 use super::{Completion, Completions, Context, NameKind, Snapshot};
 
@@ -58,12 +58,12 @@ impl Snapshot {
             return None;
         }
 
-        match place(text, offset)? {
-            Place::Word(range) => Some(Completions {
+        match completion_site(text, offset)? {
+            CompletionSite::Word(range) => Some(Completions {
                 items: self.complete_word(context, file, &range)?,
                 range,
             }),
-            Place::String(range) => Some(Completions {
+            CompletionSite::String(range) => Some(Completions {
                 items: self.complete_string(context, file, range.start - 1)?,
                 range,
             }),
@@ -89,8 +89,8 @@ impl Snapshot {
             word.start,
         );
         let node = edited.tree(file)?.name_at(word.end + 1)?;
-        let packages = Packages::new();
-        let mut list = List {
+        let packages = PackageArena::new();
+        let mut list = CompletionList {
             graph: Graph::new(&edited, context, &packages),
             cursor: node,
             items: Vec::new(),
@@ -98,7 +98,7 @@ impl Snapshot {
         match node.kind() {
             Kind::Select { operand, .. } => list.members(node.at(*operand)),
             Kind::Field(_) => list.labels(node.parent()?, ""),
-            Kind::Reference { scope, .. } => list.identifier(*scope),
+            Kind::Reference { scope, .. } => list.offer_identifiers(*scope),
             _ => {}
         }
         Some(list.items)
@@ -120,8 +120,8 @@ impl Snapshot {
             }
             _ => false,
         })?;
-        let packages = Packages::new();
-        let mut list = List {
+        let packages = PackageArena::new();
+        let mut list = CompletionList {
             graph: Graph::new(self, context, &packages),
             cursor: node,
             items: Vec::new(),
@@ -136,7 +136,7 @@ impl Snapshot {
 }
 
 /// The text around the cursor that a completion replaces.
-enum Place {
+enum CompletionSite {
     /// An identifier, which may be empty.
     Word(Range<usize>),
     /// The content of a string on one line without interpolations.
@@ -149,7 +149,7 @@ pub(crate) fn is_in_word(c: char) -> bool {
 
 /// Finds the word or string at `offset`. Returns `None` in a comment, an attribute, a number, or a
 /// string that is not a plain double-quoted one.
-fn place(text: &str, offset: usize) -> Option<Place> {
+fn completion_site(text: &str, offset: usize) -> Option<CompletionSite> {
     if let Some(token) = tokens(text)
         .take_while(|token| token.range.start < offset)
         .last()
@@ -170,13 +170,13 @@ fn place(text: &str, offset: usize) -> Option<Place> {
                 };
                 let is_simple = written.starts_with('"') && !written.starts_with("\"\"\"");
                 return (is_simple && offset <= end)
-                    .then_some(Place::String(token.range.start + 1..end));
+                    .then_some(CompletionSite::String(token.range.start + 1..end));
             }
             _ => {}
         }
     }
     let (before, after) = text.split_at_checked(offset)?;
-    Some(Place::Word(
+    Some(CompletionSite::Word(
         before.trim_end_matches(is_in_word).len()
             ..text.len() - after.trim_start_matches(is_in_word).len(),
     ))
@@ -198,7 +198,7 @@ fn inside_quotes(item: Completion) -> Option<Completion> {
     (item.kind != NameKind::Value && literal::is_plain_label(&item.text)).then_some(item)
 }
 
-fn item(label: &str, text: String, facts: &Facts) -> Completion {
+fn item(label: &str, text: String, facts: &NameFacts) -> Completion {
     let kind = facts.kind();
     let detail = facts.detail();
     let documentation = facts.markdown();
@@ -216,16 +216,16 @@ fn plain_item(text: &str, kind: NameKind) -> Completion {
     item(
         text,
         text.to_owned(),
-        &Facts {
+        &NameFacts {
             kind: Some(kind),
-            ..Facts::default()
+            ..NameFacts::default()
         },
     )
 }
 
 /// The order in which labels are offered. Fields are compared from the top, and `false` is first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Rank {
+struct LabelRank {
     is_written: bool,
     presence: Presence,
     is_deprecated: bool,
@@ -233,16 +233,16 @@ struct Rank {
 }
 
 /// Collects the completions for one cursor position.
-struct List<'a> {
+struct CompletionList<'a> {
     graph: Graph<'a>,
     cursor: Node<'a>,
     items: Vec<Completion>,
 }
 
-impl<'a> List<'a> {
+impl<'a> CompletionList<'a> {
     /// Offers what can stand in place of a bare identifier: labels, values, the names visible in
     /// `scope`, and predeclared names, depending on where the identifier is.
-    fn identifier(&mut self, scope: usize) {
+    fn offer_identifiers(&mut self, scope: usize) {
         match self.cursor.parent().map(|parent| (parent, parent.kind())) {
             // A label without its colon, or an embedding.
             Some((parent, Kind::Struct(_))) => {
@@ -310,7 +310,7 @@ impl<'a> List<'a> {
 
             let facts = self.graph.describe(field);
             if facts.presence != Presence::ReadOnly {
-                let rank = Rank {
+                let rank = LabelRank {
                     is_written: !written.is_empty(),
                     presence: facts.presence,
                     is_deprecated: facts.deprecation.is_some(),
@@ -345,7 +345,7 @@ impl<'a> List<'a> {
 
         // Describing a type decodes its schema, so a long list of types gets no documentation.
         let holder = self.graph.shapes(vertex).into_iter().find_map(|shape| {
-            if let Shape::Holder(_, holder) = shape {
+            if let Shape::TypeHolder(_, holder) = shape {
                 Some(holder)
             } else {
                 None
@@ -354,10 +354,10 @@ impl<'a> List<'a> {
         if let Some(holder) = holder
             && keys.len() > DESCRIBED_TYPES
         {
-            let facts = Facts {
+            let facts = NameFacts {
                 kind: Some(NameKind::Type),
                 type_name: holder.noun().to_owned(),
-                ..Facts::default()
+                ..NameFacts::default()
             };
             return self.items.extend(
                 keys.iter()
@@ -390,9 +390,9 @@ impl<'a> List<'a> {
                     item(
                         &key.name,
                         key.written(),
-                        &Facts {
+                        &NameFacts {
                             type_name: field.kind,
-                            ..Facts::default()
+                            ..NameFacts::default()
                         },
                     ),
                 ));

@@ -7,7 +7,7 @@ use pravo_model::text::one_line;
 use super::NameKind;
 use super::graph::{Graph, Part, Vertex};
 use super::markdown;
-use super::shape::{Facts, Presence, Shape};
+use super::shape::{NameFacts, Presence, Shape};
 use super::tree::{Binding, Key, Kind, Node, Variable};
 
 /// The longest type that is shown.
@@ -16,7 +16,7 @@ const TYPE_LENGTH: usize = 120;
 pub(super) const PREDECLARED_TYPES: [&str; 7] =
     ["bool", "bytes", "float", "int", "number", "string", "uint"];
 
-impl Facts {
+impl NameFacts {
     pub(super) fn kind(&self) -> NameKind {
         self.kind.unwrap_or(NameKind::Field)
     }
@@ -47,7 +47,7 @@ impl Facts {
 
 impl<'a> Graph<'a> {
     /// Describes the field or variable that a node declares or refers to.
-    pub(super) fn describe_name(&mut self, node: Node<'a>) -> Option<Facts> {
+    pub(super) fn describe_name(&mut self, node: Node<'a>) -> Option<NameFacts> {
         let declaration = self.binding(node).unwrap_or(node);
         let vertex = self.meaning(declaration);
         let Kind::Variable(variable) = declaration.kind() else {
@@ -61,7 +61,7 @@ impl<'a> Graph<'a> {
 
     /// Describes a field from its schema, or else from its declarations, and adds their doc
     /// comments.
-    pub(super) fn describe(&mut self, vertex: Vertex) -> Facts {
+    pub(super) fn describe(&mut self, vertex: Vertex) -> NameFacts {
         let declarations = self.declarations(vertex);
         let is_in_sensitive = self.is_sensitive(vertex);
         let mut facts = self
@@ -110,7 +110,7 @@ impl<'a> Graph<'a> {
         vertex: Vertex,
         declarations: &[Node<'a>],
         is_sensitive: bool,
-    ) -> Facts {
+    ) -> NameFacts {
         let parts = self.parts(vertex);
         let mut facts = parts.iter().find_map(describe_part).unwrap_or_else(|| {
             // A default is a value, so a sensitive field shows only its kind.
@@ -119,12 +119,12 @@ impl<'a> Graph<'a> {
             } else {
                 declarations.iter().find_map(|node| written_type(*node))
             };
-            Facts {
+            NameFacts {
                 type_name: written
                     .or_else(|| parts.iter().find_map(kind_of))
                     .unwrap_or_default()
                     .to_owned(),
-                ..Facts::default()
+                ..NameFacts::default()
             }
         });
         if self
@@ -165,13 +165,13 @@ impl<'a> Graph<'a> {
 }
 
 /// Describes a variable. `facts` describe the value that it is bound to, if that is known.
-fn describe_variable(variable: &Variable, facts: Facts) -> Facts {
+fn describe_variable(variable: &Variable, facts: NameFacts) -> NameFacts {
     let (kind, type_name) = match &variable.binding {
         Binding::Import(path) => (NameKind::Module, format!("package {path}")),
         Binding::Label => (NameKind::Variable, "label or index".to_owned()),
         _ => (NameKind::Variable, facts.type_name.clone()),
     };
-    Facts {
+    NameFacts {
         kind: Some(kind),
         type_name,
         documentation: markdown::paragraphs([
@@ -183,7 +183,7 @@ fn describe_variable(variable: &Variable, facts: Facts) -> Facts {
 }
 
 /// Describes a resource, a provider instance, a module or a function.
-pub(super) fn describe_part(part: &Part<'_>) -> Option<Facts> {
+pub(super) fn describe_part(part: &Part<'_>) -> Option<NameFacts> {
     let (kind, type_name, traits, documentation) = match part {
         Part::Function(function) => (NameKind::Function, signature(function), None, ""),
         Part::Shape(Shape::Function(name, function)) => (
@@ -216,12 +216,12 @@ pub(super) fn describe_part(part: &Part<'_>) -> Option<Facts> {
     };
 
     let traits = traits.into_iter().map(str::to_owned).collect();
-    Some(Facts {
+    Some(NameFacts {
         kind: Some(kind),
         type_name,
         traits,
         documentation: documentation.to_owned(),
-        ..Facts::default()
+        ..NameFacts::default()
     })
 }
 

@@ -10,8 +10,8 @@ use pravo_cue::syntax::literal;
 use pravo_cue::{Map, Set};
 use pravo_model::Segment;
 
-use super::packages::{Imported, META, Packages};
-use super::shape::{Facts, Shape};
+use super::packages::{Imported, META, PackageArena};
+use super::shape::{NameFacts, Shape};
 use super::tree::{Binding, Key, Kind, Label, Node, Tree};
 use super::{Context, NoPath, Snapshot};
 
@@ -38,14 +38,14 @@ struct Frame<'a> {
 
 /// What identifies a vertex: a package's name, a step from a parent, or an operand expression.
 #[derive(Clone, PartialEq, Eq, Hash)]
-enum Origin<'a> {
+enum VertexOrigin<'a> {
     Package(String),
-    Child(Vertex, Step<'a>),
+    Child(Vertex, ChildStep<'a>),
     Operand(Node<'a>, Environment),
 }
 
 #[derive(Clone, PartialEq, Eq, Hash)]
-enum Step<'a> {
+enum ChildStep<'a> {
     Field(Key),
     Index(usize),
     /// The value of a pattern or a computed label, or an element of a list whose index is not
@@ -77,15 +77,15 @@ enum Conjunct<'a> {
 
 /// What a vertex gets from its parent.
 #[derive(Default)]
-struct Sources<'a> {
+struct VertexSources<'a> {
     conjuncts: Vec<Conjunct<'a>>,
     declarations: Vec<Node<'a>>,
-    facts: Option<Box<Facts>>,
+    facts: Option<Box<NameFacts>>,
     is_sensitive: bool,
 }
 
 #[derive(Default)]
-struct Content<'a> {
+struct VertexContent<'a> {
     parts: Vec<Part<'a>>,
     /// The parts other than struct literals and leaves. There are few, however often a field is
     /// declared.
@@ -95,10 +95,10 @@ struct Content<'a> {
     templates: Vec<(Node<'a>, Environment)>,
 }
 
-struct State<'a> {
-    origin: Origin<'a>,
-    sources: Option<Sources<'a>>,
-    content: Option<Box<Content<'a>>>,
+struct VertexState<'a> {
+    origin: VertexOrigin<'a>,
+    sources: Option<VertexSources<'a>>,
+    content: Option<Box<VertexContent<'a>>>,
     /// The vertex that it is another name for, or itself.
     canonical: Option<Vertex>,
 }
@@ -108,9 +108,9 @@ pub(super) struct Graph<'a> {
     pub(super) root: Vertex,
     /// Whether a limit was reached, so that answers may lack something.
     pub(super) is_exhausted: bool,
-    packages: &'a Packages,
-    states: Vec<State<'a>>,
-    vertices: Map<Origin<'a>, Vertex>,
+    packages: &'a PackageArena,
+    states: Vec<VertexState<'a>>,
+    vertices: Map<VertexOrigin<'a>, Vertex>,
     frames: Vec<Frame<'a>>,
     files: Map<*const Tree, (Vertex, &'a Snapshot)>,
     homes: Map<Node<'a>, Vertex>,
@@ -122,7 +122,7 @@ impl<'a> Graph<'a> {
     pub(super) fn new(
         snapshot: &'a Snapshot,
         context: &'a dyn Context,
-        packages: &'a Packages,
+        packages: &'a PackageArena,
     ) -> Self {
         let mut graph = Self {
             context,
@@ -137,8 +137,8 @@ impl<'a> Graph<'a> {
             steps: 0,
             depth: 0,
         };
-        let root = graph.vertex(Origin::Package(String::new()));
-        let meta = graph.vertex(Origin::Package(" meta".to_owned()));
+        let root = graph.vertex(VertexOrigin::Package(String::new()));
+        let meta = graph.vertex(VertexOrigin::Package(" meta".to_owned()));
         graph.add_files(root, snapshot);
         graph.add_files(meta, &META);
         let fields = Conjunct::Vertex(graph.meta("#Root"));
@@ -155,13 +155,13 @@ impl<'a> Graph<'a> {
         clippy::indexing_slicing,
         reason = "every vertex comes from this graph"
     )]
-    fn state(&mut self, vertex: Vertex) -> &mut State<'a> {
+    fn state(&mut self, vertex: Vertex) -> &mut VertexState<'a> {
         &mut self.states[vertex.0]
     }
 
-    fn vertex(&mut self, origin: Origin<'a>) -> Vertex {
+    fn vertex(&mut self, origin: VertexOrigin<'a>) -> Vertex {
         *self.vertices.entry(origin).or_insert_with_key(|origin| {
-            self.states.push(State {
+            self.states.push(VertexState {
                 origin: origin.clone(),
                 sources: None,
                 content: None,
@@ -173,14 +173,14 @@ impl<'a> Graph<'a> {
 
     /// Counts `steps` against [`MAXIMUM_STEPS`], and returns whether the request is still within
     /// it.
-    fn spend(&mut self, steps: usize) -> bool {
+    fn charge_steps(&mut self, steps: usize) -> bool {
         self.steps += steps;
         self.is_exhausted |= self.steps > MAXIMUM_STEPS;
         self.steps <= MAXIMUM_STEPS
     }
 
     /// Runs a recursive step, unless that would go too deep.
-    fn nested<T>(&mut self, step: impl FnOnce(&mut Self) -> T) -> Option<T> {
+    fn with_depth_limit<T>(&mut self, step: impl FnOnce(&mut Self) -> T) -> Option<T> {
         if self.depth >= MAXIMUM_DEPTH {
             self.is_exhausted = true;
             return None;
@@ -210,11 +210,11 @@ impl<'a> Graph<'a> {
     /// The vertex of an imported package, which is loaded on first use. It is empty if loading
     /// fails.
     fn import(&mut self, path: &str) -> Vertex {
-        let package = self.vertex(Origin::Package(format!("/{path}")));
+        let package = self.vertex(VertexOrigin::Package(format!("/{path}")));
         if self.state(package).sources.is_some() {
             return package;
         }
-        let mut sources = Sources::default();
+        let mut sources = VertexSources::default();
         let imported =
             Imported::load(self.context, path).and_then(|imported| self.packages.keep(imported));
         sources.conjuncts.extend(match imported {
@@ -234,19 +234,21 @@ impl<'a> Graph<'a> {
     }
 
     pub(super) fn child(&mut self, parent: Vertex, key: Key) -> Vertex {
-        self.vertex(Origin::Child(parent, Step::Field(key)))
+        self.vertex(VertexOrigin::Child(parent, ChildStep::Field(key)))
     }
 
     #[cfg(test)]
     pub(super) fn element(&mut self, list: Vertex, index: usize) -> Vertex {
-        self.vertex(Origin::Child(list, Step::Index(index)))
+        self.vertex(VertexOrigin::Child(list, ChildStep::Index(index)))
     }
 
     /// The vertex that a field or an element is in, with the field's name.
     pub(super) fn parent(&mut self, vertex: Vertex) -> Option<(Vertex, Option<Key>)> {
         match &self.state(vertex).origin {
-            Origin::Child(parent, Step::Field(key)) => Some((*parent, Some(key.clone()))),
-            Origin::Child(parent, _) => Some((*parent, None)),
+            VertexOrigin::Child(parent, ChildStep::Field(key)) => {
+                Some((*parent, Some(key.clone())))
+            }
+            VertexOrigin::Child(parent, _) => Some((*parent, None)),
             _ => None,
         }
     }
@@ -271,10 +273,11 @@ impl<'a> Graph<'a> {
                 .map_or(self.root, |(package, _)| *package),
             Some(parent) if !matches!(parent.kind(), Kind::Variable(_)) => {
                 let around = self.home(parent);
-                step_to(node, parent)
-                    .map_or(around, |step| self.vertex(Origin::Child(around, step)))
+                step_to(node, parent).map_or(around, |step| {
+                    self.vertex(VertexOrigin::Child(around, step))
+                })
             }
-            _ => self.vertex(Origin::Operand(node, None)),
+            _ => self.vertex(VertexOrigin::Operand(node, None)),
         };
         self.homes.insert(node, home);
         home
@@ -328,24 +331,27 @@ impl<'a> Graph<'a> {
             Kind::Field(_) => {
                 let literal = node.parent()?;
                 let owner = self.instance(literal, environment);
-                return Some(self.vertex(Origin::Child(owner, step_to(node, literal)?)));
+                return Some(self.vertex(VertexOrigin::Child(owner, step_to(node, literal)?)));
             }
             Kind::Variable(variable) => match &variable.binding {
                 Binding::Let(value) => {
-                    return Some(self.vertex(Origin::Operand(node.at(*value), environment)));
+                    return Some(self.vertex(VertexOrigin::Operand(node.at(*value), environment)));
                 }
                 Binding::Alias(field) => return self.resolve(node.at(*field), environment),
                 Binding::Import(path) => return Some(self.import(path)),
                 Binding::Label => return None,
-                Binding::Each(source) => (source, Step::Each),
+                Binding::Each(source) => (source, ChildStep::Each),
             },
-            Kind::Select { operand, key, .. } => (operand, Step::Field(key.clone())),
-            Kind::Element { operand, index } => (operand, index.map_or(Step::Each, Step::Index)),
-            _ => return Some(self.vertex(Origin::Operand(node, environment))),
+            Kind::Select { operand, key, .. } => (operand, ChildStep::Field(key.clone())),
+            Kind::Element { operand, index } => {
+                (operand, index.map_or(ChildStep::Each, ChildStep::Index))
+            }
+            _ => return Some(self.vertex(VertexOrigin::Operand(node, environment))),
         };
-        let operand = self.nested(|graph| graph.resolve(node.at(*operand), environment))??;
+        let operand =
+            self.with_depth_limit(|graph| graph.resolve(node.at(*operand), environment))??;
         let operand = self.canonical(operand);
-        Some(self.vertex(Origin::Child(operand, step)))
+        Some(self.vertex(VertexOrigin::Child(operand, step)))
     }
 
     /// The vertex that a struct literal stands for.
@@ -376,13 +382,13 @@ impl<'a> Graph<'a> {
             return vertex;
         }
         let target = self
-            .nested(|graph| {
+            .with_depth_limit(|graph| {
                 graph
                     .resolve(node, environment)
                     .map(|target| graph.canonical(target))
             })
             .flatten();
-        let is_let = matches!(self.state(vertex).origin, Origin::Operand(..));
+        let is_let = matches!(self.state(vertex).origin, VertexOrigin::Operand(..));
         let canonical = target
             .filter(|target| is_let || self.path(*target).is_ok())
             .unwrap_or(vertex);
@@ -405,9 +411,9 @@ impl<'a> Graph<'a> {
         let mut path = Vec::new();
         while vertex != self.root {
             let (parent, step) = match &self.state(vertex).origin {
-                Origin::Child(parent, step) => (*parent, step),
-                Origin::Package(_) => return Err(NoPath::Imported),
-                Origin::Operand(node, _) => {
+                VertexOrigin::Child(parent, step) => (*parent, step),
+                VertexOrigin::Package(_) => return Err(NoPath::Imported),
+                VertexOrigin::Operand(node, _) => {
                     return Err(if node.parent.is_some() {
                         NoPath::Let
                     } else {
@@ -416,13 +422,13 @@ impl<'a> Graph<'a> {
                 }
             };
             path.push(match step {
-                Step::Field(key) if key.is_hidden() || key.is_definition() => {
+                ChildStep::Field(key) if key.is_hidden() || key.is_definition() => {
                     Segment::Hidden(key.name.to_string(), None)
                 }
-                Step::Field(key) => Segment::Field(key.name.to_string()),
-                Step::Index(index) => Segment::Index(*index as u64),
-                Step::Each => return Err(NoPath::Comprehension),
-                Step::Template(node) => {
+                ChildStep::Field(key) => Segment::Field(key.name.to_string()),
+                ChildStep::Index(index) => Segment::Index(*index as u64),
+                ChildStep::Each => return Err(NoPath::Comprehension),
+                ChildStep::Template(node) => {
                     return Err(match node.field().map(|field| &field.label) {
                         Some(Label::Pattern(_)) => NoPath::Pattern,
                         Some(_) => NoPath::Comprehension,
@@ -443,7 +449,7 @@ impl<'a> Graph<'a> {
     }
 
     /// What a provider's schema says about a field.
-    pub(super) fn schema_facts(&mut self, vertex: Vertex) -> Option<Facts> {
+    pub(super) fn schema_facts(&mut self, vertex: Vertex) -> Option<NameFacts> {
         self.sources(vertex).facts.as_deref().cloned()
     }
 
@@ -454,7 +460,7 @@ impl<'a> Graph<'a> {
 
     pub(super) fn parts(&mut self, vertex: Vertex) -> Vec<Part<'a>> {
         let parts = self.content(vertex).parts.clone();
-        if self.spend(parts.len()) {
+        if self.charge_steps(parts.len()) {
             parts
         } else {
             Vec::new()
@@ -511,26 +517,26 @@ impl<'a> Graph<'a> {
             .filter(|key| !key.is_definition() && !key.name.starts_with('$'));
         let steps: Vec<_> = keys
             .cloned()
-            .map(Step::Field)
-            .chain(has_others.then_some(Step::Each))
+            .map(ChildStep::Field)
+            .chain(has_others.then_some(ChildStep::Each))
             .collect();
         steps
             .into_iter()
-            .map(|step| self.vertex(Origin::Child(vertex, step)))
+            .map(|step| self.vertex(VertexOrigin::Child(vertex, step)))
             .collect()
     }
 
     /// What a vertex gets from its parent, which is computed on first use.
-    fn sources(&mut self, vertex: Vertex) -> &Sources<'a> {
+    fn sources(&mut self, vertex: Vertex) -> &VertexSources<'a> {
         if self.state(vertex).sources.is_none() {
             let sources = match self.state(vertex).origin.clone() {
-                Origin::Package(_) => Sources::default(),
-                Origin::Operand(node, environment) => Sources {
+                VertexOrigin::Package(_) => VertexSources::default(),
+                VertexOrigin::Operand(node, environment) => VertexSources {
                     conjuncts: vec![Conjunct::Expression(node, environment)],
-                    ..Sources::default()
+                    ..VertexSources::default()
                 },
-                Origin::Child(parent, step) => self
-                    .nested(|graph| graph.sources_in(parent, &step))
+                VertexOrigin::Child(parent, step) => self
+                    .with_depth_limit(|graph| graph.sources_in(parent, &step))
                     .unwrap_or_default(),
             };
             self.state(vertex).sources = Some(sources);
@@ -540,12 +546,12 @@ impl<'a> Graph<'a> {
 
     /// Collects the declarations, patterns and schemas of `parent` that apply to its child at
     /// `step`.
-    fn sources_in(&mut self, parent: Vertex, step: &Step<'a>) -> Sources<'a> {
+    fn sources_in(&mut self, parent: Vertex, step: &ChildStep<'a>) -> VertexSources<'a> {
         let content = self.content(parent);
         let typed = content.typed.clone();
-        let mut sources = Sources::default();
+        let mut sources = VertexSources::default();
         let mut fields = match step {
-            Step::Field(key) => content.fields.get(key).cloned().unwrap_or_default(),
+            ChildStep::Field(key) => content.fields.get(key).cloned().unwrap_or_default(),
             _ => Vec::new(),
         };
         sources.declarations = fields.iter().map(|(field, _)| *field).collect();
@@ -559,8 +565,8 @@ impl<'a> Graph<'a> {
                 .filter(|(template, _)| applies(*template, step, is_declared)),
         );
 
-        if !self.spend(work) {
-            return Sources::default();
+        if !self.charge_steps(work) {
+            return VertexSources::default();
         }
         sources.is_sensitive = fields
             .iter()
@@ -576,7 +582,7 @@ impl<'a> Graph<'a> {
             }
         }
 
-        if *step == Step::Each {
+        if *step == ChildStep::Each {
             let mut keys: Vec<Key> = self
                 .content(parent)
                 .fields
@@ -597,9 +603,14 @@ impl<'a> Graph<'a> {
     }
 
     /// Adds what a schema, a standard package or a list literal contributes to the child at `step`.
-    fn add_sources(&mut self, sources: &mut Sources<'a>, part: &Part<'a>, step: &Step<'a>) {
+    fn add_sources(
+        &mut self,
+        sources: &mut VertexSources<'a>,
+        part: &Part<'a>,
+        step: &ChildStep<'a>,
+    ) {
         match (part, step) {
-            (Part::Shape(shape), Step::Field(key)) => {
+            (Part::Shape(shape), ChildStep::Field(key)) => {
                 let Some(member) = shape.member(key) else {
                     return;
                 };
@@ -616,14 +627,14 @@ impl<'a> Graph<'a> {
             }
             (Part::Shape(shape), _) => {
                 let index = match step {
-                    Step::Index(index) => *index,
+                    ChildStep::Index(index) => *index,
                     _ => 0,
                 };
                 if let Some(element) = shape.element(index) {
                     sources.conjuncts.push(Conjunct::Part(Part::Shape(element)));
                 }
             }
-            (Part::Functions(package), Step::Field(key)) => {
+            (Part::Functions(package), ChildStep::Field(key)) => {
                 let function = package
                     .functions
                     .iter()
@@ -643,13 +654,13 @@ impl<'a> Graph<'a> {
     }
 
     /// The parts and fields of a vertex, which is expanded on first use.
-    fn content(&mut self, vertex: Vertex) -> &mut Content<'a> {
+    fn content(&mut self, vertex: Vertex) -> &mut VertexContent<'a> {
         if self.state(vertex).content.is_none() {
             // Expanding the parent may expand this vertex, if the parent embeds it.
             let conjuncts = self.sources(vertex).conjuncts.clone();
             if self.state(vertex).content.is_none() {
                 self.state(vertex).content = Some(Box::default());
-                self.nested(|graph| graph.expand(vertex, conjuncts));
+                self.with_depth_limit(|graph| graph.expand(vertex, conjuncts));
             }
         }
         self.state(vertex).content.get_or_insert_default()
@@ -662,7 +673,7 @@ impl<'a> Graph<'a> {
         let mut references = std::collections::VecDeque::new();
         open.reverse();
 
-        while self.spend(1) {
+        while self.charge_steps(1) {
             match open.pop() {
                 Some(Conjunct::Part(part)) => {
                     if let Part::Shape(shape) = &part
@@ -759,7 +770,7 @@ impl<'a> Graph<'a> {
         let Kind::Struct(body) = literal.kind() else {
             return outer;
         };
-        if !self.spend(body.declarations.len()) {
+        if !self.charge_steps(body.declarations.len()) {
             return outer;
         }
 
@@ -790,10 +801,10 @@ impl<'a> Graph<'a> {
 }
 
 /// The step from the vertex of a node's parent to its own, unless they are the same.
-fn step_to<'a>(node: Node<'a>, parent: Node<'a>) -> Option<Step<'a>> {
+fn step_to<'a>(node: Node<'a>, parent: Node<'a>) -> Option<ChildStep<'a>> {
     match (node.field().map(|field| &field.label), parent.kind()) {
-        (Some(Label::Named(key)), _) => Some(Step::Field(key.clone())),
-        (Some(_), _) => Some(Step::Template(node)),
+        (Some(Label::Named(key)), _) => Some(ChildStep::Field(key.clone())),
+        (Some(_), _) => Some(ChildStep::Template(node)),
         (
             None,
             Kind::List {
@@ -804,14 +815,14 @@ fn step_to<'a>(node: Node<'a>, parent: Node<'a>) -> Option<Step<'a>> {
                 .binary_search(&node.id)
                 .ok()
                 .filter(|index| index < fixed)
-                .map_or(Step::Template(node), Step::Index),
+                .map_or(ChildStep::Template(node), ChildStep::Index),
         ),
         (None, _) => None,
     }
 }
 
 /// The elements of a list literal that may be at a step.
-fn elements<'a>(list: Node<'a>, step: &Step<'a>) -> impl Iterator<Item = Node<'a>> + use<'a> {
+fn elements<'a>(list: Node<'a>, step: &ChildStep<'a>) -> impl Iterator<Item = Node<'a>> + use<'a> {
     let mut ids = Vec::new();
     if let Kind::List {
         elements,
@@ -820,14 +831,14 @@ fn elements<'a>(list: Node<'a>, step: &Step<'a>) -> impl Iterator<Item = Node<'a
     } = list.kind()
     {
         match step {
-            Step::Index(index) if index < fixed => ids.extend(elements.get(*index)),
-            Step::Index(_) => ids.extend(elements.iter().skip(*fixed).chain(rest)),
-            Step::Each => ids.extend(elements.iter().chain(rest)),
-            Step::Template(element) if element.parent() == Some(list) => {
+            ChildStep::Index(index) if index < fixed => ids.extend(elements.get(*index)),
+            ChildStep::Index(_) => ids.extend(elements.iter().skip(*fixed).chain(rest)),
+            ChildStep::Each => ids.extend(elements.iter().chain(rest)),
+            ChildStep::Template(element) if element.parent() == Some(list) => {
                 ids.extend([&element.id].into_iter().chain(rest))
             }
-            Step::Template(_) => ids.extend(rest),
-            Step::Field(_) => {}
+            ChildStep::Template(_) => ids.extend(rest),
+            ChildStep::Field(_) => {}
         }
     }
     ids.into_iter().map(move |id| list.at(id))
@@ -835,17 +846,17 @@ fn elements<'a>(list: Node<'a>, step: &Step<'a>) -> impl Iterator<Item = Node<'a
 
 /// Whether a pattern or a field with a computed label may apply at a step. A label that could be
 /// anything is taken to be none of the declared ones.
-fn applies<'a>(template: Node<'a>, step: &Step<'a>, is_declared: bool) -> bool {
+fn applies<'a>(template: Node<'a>, step: &ChildStep<'a>, is_declared: bool) -> bool {
     match (template.field().map(|field| &field.label), step) {
-        (_, Step::Each) => true,
-        (_, Step::Template(own)) if *own == template => true,
-        (Some(Label::Pattern(pattern)), Step::Template(_)) => {
+        (_, ChildStep::Each) => true,
+        (_, ChildStep::Template(own)) if *own == template => true,
+        (Some(Label::Pattern(pattern)), ChildStep::Template(_)) => {
             matches_name(template.at(*pattern), None)
         }
-        (Some(Label::Pattern(pattern)), Step::Field(key)) => {
+        (Some(Label::Pattern(pattern)), ChildStep::Field(key)) => {
             key.is_regular && matches_name(template.at(*pattern), Some(&key.name))
         }
-        (Some(Label::Computed(start, end)), Step::Field(key)) => {
+        (Some(Label::Computed(start, end)), ChildStep::Field(key)) => {
             let is_arbitrary = start.is_empty() && end.is_empty();
             key.is_regular
                 && !(is_declared && is_arbitrary)

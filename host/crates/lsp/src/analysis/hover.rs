@@ -5,7 +5,7 @@ use std::path::Path;
 use pravo_model::text::one_line;
 
 use super::graph::Graph;
-use super::packages::Packages;
+use super::packages::PackageArena;
 use super::tree::Key;
 use super::{Context, Hover, NameKind, Snapshot, markdown};
 
@@ -15,7 +15,7 @@ impl Snapshot {
     pub(crate) fn hover(&self, context: &dyn Context, file: &Path, offset: usize) -> Option<Hover> {
         let node = self.tree(file)?.name_at(offset)?;
         let (name, range) = node.name()?;
-        let packages = Packages::new();
+        let packages = PackageArena::new();
         let mut graph = Graph::new(self, context, &packages);
         let facts = graph.describe_name(node)?;
 

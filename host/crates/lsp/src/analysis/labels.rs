@@ -5,7 +5,7 @@ use pravo_cue::Set;
 use pravo_model::Segment;
 
 use super::graph::{Graph, Part, Vertex};
-use super::packages::Packages;
+use super::packages::PackageArena;
 use super::tree::{Binding, Id, Key, Kind, Label, Node, Tree};
 use super::{Context, Location, Snapshot};
 
@@ -28,7 +28,7 @@ impl Snapshot {
         context: &dyn Context,
         path: &[Segment],
     ) -> Option<LabelReader> {
-        let packages = Packages::new();
+        let packages = PackageArena::new();
         let mut graph = Graph::new(self, context, &packages);
         let mut parent = graph.root;
         for key in path.split_last()?.1.iter().map_while(key) {
@@ -58,7 +58,7 @@ impl Snapshot {
         context: &dyn Context,
         path: &[Segment],
     ) -> Option<Location> {
-        let packages = Packages::new();
+        let packages = PackageArena::new();
         let mut graph = Graph::new(self, context, &packages);
         let root = graph.root;
         let vertex = path

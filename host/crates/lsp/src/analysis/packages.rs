@@ -44,12 +44,12 @@ impl Imported {
 const MAXIMUM_PACKAGES: usize = 1_000;
 
 /// Slots that are filled through a shared reference.
-pub(super) struct Packages {
+pub(super) struct PackageArena {
     slots: Vec<OnceCell<Box<Imported>>>,
     used: Cell<usize>,
 }
 
-impl Packages {
+impl PackageArena {
     pub(super) fn new() -> Self {
         Self {
             slots: std::iter::repeat_with(OnceCell::new)

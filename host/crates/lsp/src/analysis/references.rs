@@ -6,7 +6,7 @@ use pravo_cue::{Map, Set};
 use pravo_model::Segment;
 
 use super::graph::{Graph, Vertex, is_definition};
-use super::packages::{Imported, Packages};
+use super::packages::{Imported, PackageArena};
 use super::tree::{Binding, Kind, Node};
 use super::{Context, Location, NoPath, Occurrence, References, Role, Snapshot, Target};
 
@@ -31,7 +31,7 @@ impl Snapshot {
         file: &Path,
         offset: usize,
     ) -> Vec<Location> {
-        let packages = Packages::new();
+        let packages = PackageArena::new();
         let mut graph = Graph::new(self, context, &packages);
         let Some(node) = self.tree(file).and_then(|tree| tree.name_at(offset)) else {
             return Vec::new();
@@ -58,14 +58,14 @@ impl Snapshot {
         file: &Path,
         offset: usize,
     ) -> References {
-        let packages = Packages::new();
+        let packages = PackageArena::new();
         let mut graph = Graph::new(self, context, &packages);
         let node = self.tree(file).and_then(|tree| tree.name_at(offset));
         let Some(((name, _), subject)) = node.and_then(|node| node.name().zip(graph.subject(node)))
         else {
             return References::default();
         };
-        let mut search = Search::new(&mut graph, subject);
+        let mut search = ReferenceSearch::new(&mut graph, subject);
         let mut occurrences = Vec::new();
         for node in self.named(name) {
             if let Some((is_shared, location)) =
@@ -96,7 +96,7 @@ impl Snapshot {
         offset: usize,
     ) -> Option<Exported> {
         let node = self.tree(file)?.name_at(offset)?;
-        let packages = Packages::new();
+        let packages = PackageArena::new();
         let mut graph = Graph::new(self, context, &packages);
         let Subject::Field(vertex) = graph.subject(node)? else {
             return None;
@@ -111,7 +111,7 @@ impl Snapshot {
 
     /// The declarations and uses, in this package, of a field that another one may declare.
     pub(crate) fn uses(&self, context: &dyn Context, field: &Exported) -> Vec<Occurrence> {
-        let packages = Packages::new();
+        let packages = PackageArena::new();
         let mut graph = Graph::new(self, context, &packages);
         let mut known = Map::default();
         self.named(&field.name)
@@ -150,7 +150,7 @@ impl Snapshot {
     ) -> Option<Target> {
         let node = self.tree(file)?.name_at(offset)?;
         let (name, range) = node.name()?;
-        let packages = Packages::new();
+        let packages = PackageArena::new();
         let mut graph = Graph::new(self, context, &packages);
         let (path, written) = match graph.subject(node)? {
             Subject::Field(vertex) => {
@@ -232,14 +232,14 @@ impl<'a> Graph<'a> {
 }
 
 /// Decides which occurrences of a name stand for one subject.
-struct Search<'a> {
+struct ReferenceSearch<'a> {
     subject: Subject<'a>,
     homes: Set<Vertex>,
     /// Whether each field that has been seen inherits a declaration of the subject.
     inherits: Map<Vertex, bool>,
 }
 
-impl<'a> Search<'a> {
+impl<'a> ReferenceSearch<'a> {
     fn new(graph: &mut Graph<'a>, subject: Subject<'a>) -> Self {
         let homes = if let Subject::Field(vertex) = subject {
             graph.homes_of(vertex)

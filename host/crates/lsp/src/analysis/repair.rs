@@ -88,7 +88,7 @@ pub(crate) fn parse_text(text: Arc<str>) -> Parsed {
 }
 
 pub(super) struct Token {
-    pub(super) kind: T,
+    pub(super) kind: TokenKind,
     pub(super) range: Range<usize>,
 }
 
@@ -103,13 +103,16 @@ pub(super) fn tokens(text: &str) -> impl Iterator<Item = Token> {
         while token.is_line_break() {
             token = lexer.token();
         }
-        if token.kind == T::RightParenthesis && parentheses.pop() == Some(true) {
+        if token.kind == TokenKind::RightParenthesis && parentheses.pop() == Some(true) {
             token = lexer.resume_interpolation();
         }
-        if matches!(token.kind, T::LeftParenthesis | T::Interpolation) {
-            parentheses.push(token.kind == T::Interpolation);
+        if matches!(
+            token.kind,
+            TokenKind::LeftParenthesis | TokenKind::Interpolation
+        ) {
+            parentheses.push(token.kind == TokenKind::Interpolation);
         }
-        (token.kind != T::EndOfFile).then_some(Token {
+        (token.kind != TokenKind::EndOfFile).then_some(Token {
             kind: token.kind,
             range: token.start as usize..token.end as usize,
         })
@@ -150,17 +153,20 @@ fn blank(text: &mut String, line: Range<usize>) {
     text.replace_range(line, &new);
 }
 
-fn closer(opener: T) -> Option<(T, &'static str)> {
+fn closer(opener: TokenKind) -> Option<(TokenKind, &'static str)> {
     match opener {
-        T::LeftBrace => Some((T::RightBrace, "}")),
-        T::LeftBracket => Some((T::RightBracket, "]")),
-        T::LeftParenthesis => Some((T::RightParenthesis, ")")),
+        TokenKind::LeftBrace => Some((TokenKind::RightBrace, "}")),
+        TokenKind::LeftBracket => Some((TokenKind::RightBracket, "]")),
+        TokenKind::LeftParenthesis => Some((TokenKind::RightParenthesis, ")")),
         _ => None,
     }
 }
 
-fn is_closer(kind: T) -> bool {
-    matches!(kind, T::RightBrace | T::RightBracket | T::RightParenthesis)
+fn is_closer(kind: TokenKind) -> bool {
+    matches!(
+        kind,
+        TokenKind::RightBrace | TokenKind::RightBracket | TokenKind::RightParenthesis
+    )
 }
 
 /// Inserts each piece at its offset, and records how to map offsets back to the original text.
@@ -182,20 +188,21 @@ fn insert(text: &str, missing: Vec<(usize, &str)>) -> (String, Insertions) {
 /// offset at which to insert it, in order.
 fn missing(text: &str, cursor: Option<usize>) -> Vec<(usize, &'static str)> {
     let tokens: Vec<Token> = tokens(text)
-        .filter(|token| token.kind != T::Comment)
+        .filter(|token| token.kind != TokenKind::Comment)
         .collect();
-    let count =
-        |is_counted: fn(T) -> bool| tokens.iter().filter(|token| is_counted(token.kind)).count();
+    let count = |is_counted: fn(TokenKind) -> bool| {
+        tokens.iter().filter(|token| is_counted(token.kind)).count()
+    };
     let unclosed = count(|kind| closer(kind).is_some()).saturating_sub(count(is_closer));
 
-    let mut scan = Scan {
+    let mut scan = RepairScan {
         unclosed,
         paired: paired(text, &tokens),
         open: Vec::new(),
         missing: Vec::new(),
         indent: 0,
         last: Token {
-            kind: T::Comma,
+            kind: TokenKind::Comma,
             range: 0..0,
         },
         has_clause: false,
@@ -217,7 +224,7 @@ fn missing(text: &str, cursor: Option<usize>) -> Vec<(usize, &'static str)> {
         scan.token(token, written);
     }
 
-    scan.start_line(T::EndOfFile, 0);
+    scan.start_line(TokenKind::EndOfFile, 0);
     while !scan.open.is_empty() {
         scan.close();
     }
@@ -251,27 +258,27 @@ fn indentation(text: &str, gap: Range<usize>) -> Option<usize> {
     Some(text.get(gap)?.rsplit_once('\n')?.1.len())
 }
 
-struct Open {
-    kind: T,
+struct OpenBracket {
+    kind: TokenKind,
     /// The indentation of its line.
     indent: usize,
     is_paired: bool,
 }
 
-impl Open {
-    fn is_closed_by(&self, kind: T) -> bool {
+impl OpenBracket {
+    fn is_closed_by(&self, kind: TokenKind) -> bool {
         closer(self.kind).is_some_and(|(closer, _)| closer == kind)
     }
 }
 
 /// Walks through the tokens of a file, and collects the pieces that are missing.
-struct Scan {
+struct RepairScan {
     paired: Set<usize>,
     /// How many more brackets the file opens than it closes. Only that many are closed because of
     /// the indentation.
     unclosed: usize,
     /// The open brackets and single-line interpolations.
-    open: Vec<Open>,
+    open: Vec<OpenBracket>,
     missing: Vec<(usize, &'static str)>,
     indent: usize,
     last: Token,
@@ -279,13 +286,13 @@ struct Scan {
     has_clause: bool,
 }
 
-impl Scan {
+impl RepairScan {
     fn append(&mut self, piece: &'static str) {
         self.missing.push((self.last.range.end, piece));
     }
 
     fn enter(&mut self, token: &Token) {
-        self.open.push(Open {
+        self.open.push(OpenBracket {
             kind: token.kind,
             indent: self.indent,
             is_paired: self.paired.contains(&token.range.start),
@@ -294,23 +301,25 @@ impl Scan {
 
     /// Inserts the end of the innermost open bracket or interpolation.
     fn close(&mut self) {
-        let Some(Open { kind, .. }) = self.open.pop() else {
+        let Some(OpenBracket { kind, .. }) = self.open.pop() else {
             return;
         };
         self.finish_clause();
         self.append(closer(kind).map_or(")\"", |(_, text)| text));
-        if kind != T::Interpolation {
+        if kind != TokenKind::Interpolation {
             self.unclosed = self.unclosed.saturating_sub(1);
         }
     }
 
     /// Inserts `_` if the last token needs an operand after it.
     fn finish_operand(&mut self) {
-        if matches!(self.last.kind, T::Period | T::Colon | T::Bind | T::In)
-            || self.last.kind.binary().is_some()
+        if matches!(
+            self.last.kind,
+            TokenKind::Period | TokenKind::Colon | TokenKind::Bind | TokenKind::In
+        ) || self.last.kind.binary().is_some()
         {
             self.append(" _");
-            self.last.kind = T::Identifier;
+            self.last.kind = TokenKind::Identifier;
         }
     }
 
@@ -323,21 +332,26 @@ impl Scan {
 
     /// Finishes whatever the indentation of a new line shows to have ended. `first` is the kind of
     /// the line's first token.
-    fn start_line(&mut self, first: T, indent: usize) {
-        if indent <= self.indent || self.last.kind == T::Period {
+    fn start_line(&mut self, first: TokenKind, indent: usize) {
+        if indent <= self.indent || self.last.kind == TokenKind::Period {
             self.finish_operand();
         }
         while self
             .open
             .last()
-            .is_some_and(|open| open.kind == T::Interpolation)
+            .is_some_and(|open| open.kind == TokenKind::Interpolation)
         {
             self.close();
         }
-        if indent <= self.indent && !matches!(first, T::For | T::If | T::Let | T::LeftBrace) {
+        if indent <= self.indent
+            && !matches!(
+                first,
+                TokenKind::For | TokenKind::If | TokenKind::Let | TokenKind::LeftBrace
+            )
+        {
             self.finish_clause();
         }
-        let has_ended = |open: &Open| {
+        let has_ended = |open: &OpenBracket| {
             !open.is_paired
                 && (indent < open.indent || indent == open.indent && !open.is_closed_by(first))
         };
@@ -353,33 +367,37 @@ impl Scan {
         let in_interpolation = self
             .open
             .last()
-            .is_some_and(|open| open.kind == T::Interpolation);
-        let is_resumed =
-            matches!(token.kind, T::String | T::Interpolation) && written.starts_with(')');
-        if is_resumed || is_closer(token.kind) || token.kind == T::Comma {
+            .is_some_and(|open| open.kind == TokenKind::Interpolation);
+        let is_resumed = matches!(token.kind, TokenKind::String | TokenKind::Interpolation)
+            && written.starts_with(')');
+        if is_resumed || is_closer(token.kind) || token.kind == TokenKind::Comma {
             self.finish_operand();
         }
         if is_resumed && in_interpolation {
             self.open.pop();
         }
         match token.kind {
-            T::For | T::If => self.has_clause = true,
-            T::Colon if matches!(self.last.kind, T::For | T::If) => self.has_clause = false,
-            T::LeftBrace | T::LeftBracket | T::LeftParenthesis => {
-                if token.kind == T::LeftBrace {
+            TokenKind::For | TokenKind::If => self.has_clause = true,
+            TokenKind::Colon if matches!(self.last.kind, TokenKind::For | TokenKind::If) => {
+                self.has_clause = false
+            }
+            TokenKind::LeftBrace | TokenKind::LeftBracket | TokenKind::LeftParenthesis => {
+                if token.kind == TokenKind::LeftBrace {
                     self.has_clause = false;
                 }
                 self.enter(&token);
             }
-            T::Interpolation if !written.contains('\n') => self.enter(&token),
-            T::RightBrace | T::RightBracket | T::RightParenthesis => self.closed_by(token.kind),
+            TokenKind::Interpolation if !written.contains('\n') => self.enter(&token),
+            TokenKind::RightBrace | TokenKind::RightBracket | TokenKind::RightParenthesis => {
+                self.closed_by(token.kind)
+            }
             // In `"\(a"`, the last quotation mark was meant to end the string.
-            T::String if !is_resumed && in_interpolation && !is_terminated(written) => {
+            TokenKind::String if !is_resumed && in_interpolation && !is_terminated(written) => {
                 self.finish_operand();
                 self.append(")");
                 self.open.pop();
             }
-            T::String if !is_terminated(written) => {
+            TokenKind::String if !is_terminated(written) => {
                 let end = if written.ends_with('\r') {
                     token.range.end - 1
                 } else {
@@ -394,7 +412,7 @@ impl Scan {
 
     /// Handles a closing bracket, after closing any unclosed brackets inside the one that it
     /// matches.
-    fn closed_by(&mut self, kind: T) {
+    fn closed_by(&mut self, kind: TokenKind) {
         while self.unclosed > 0
             && self
                 .open
@@ -403,7 +421,7 @@ impl Scan {
         {
             self.close();
         }
-        if kind == T::RightBrace {
+        if kind == TokenKind::RightBrace {
             self.finish_clause();
         }
         self.open.pop_if(|open| open.is_closed_by(kind));

@@ -5,7 +5,7 @@ use pravo_model::Segment;
 
 use super::graph::{Graph, Part, Vertex};
 use super::labels::key;
-use super::packages::Packages;
+use super::packages::PackageArena;
 use super::tree::{Id, Key, Kind, Node};
 use super::{Context, Snapshot};
 
@@ -15,7 +15,7 @@ const MOST_VERTICES: usize = 20_000;
 impl Snapshot {
     /// Every condition and every alternative counts, also in definitions and imported packages.
     pub(crate) fn may_hold_resources(&self, context: &dyn Context, path: &[Segment]) -> bool {
-        let packages = Packages::new();
+        let packages = PackageArena::new();
         let mut graph = Graph::new(self, context, &packages);
         let root = graph.root;
         let field = path

@@ -25,26 +25,26 @@ pub(super) struct Provider {
 
 /// A definition of a provider instance that holds types.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Holder {
+pub(super) enum TypeHolder {
     Types(Kind),
     Actions,
     Functions,
 }
 
 /// Each holder with its label and with what it holds.
-const HOLDERS: [(Holder, &str, &str); 5] = [
-    (Holder::Types(Kind::Resource), "#Resource", "resource"),
-    (Holder::Types(Kind::Data), "#Data", "data source"),
+const HOLDERS: [(TypeHolder, &str, &str); 5] = [
+    (TypeHolder::Types(Kind::Resource), "#Resource", "resource"),
+    (TypeHolder::Types(Kind::Data), "#Data", "data source"),
     (
-        Holder::Types(Kind::Ephemeral),
+        TypeHolder::Types(Kind::Ephemeral),
         "#Ephemeral",
         "ephemeral resource",
     ),
-    (Holder::Actions, "#Action", "action"),
-    (Holder::Functions, "#Function", "function"),
+    (TypeHolder::Actions, "#Action", "action"),
+    (TypeHolder::Functions, "#Function", "function"),
 ];
 
-impl Holder {
+impl TypeHolder {
     pub(super) fn noun(self) -> &'static str {
         HOLDERS
             .iter()
@@ -65,7 +65,7 @@ impl Holder {
 #[derive(Clone)]
 pub(super) enum Shape<'a> {
     Package(&'a Provider),
-    Holder(&'a Provider, Holder),
+    TypeHolder(&'a Provider, TypeHolder),
     Function(Name, &'a FunctionSchema),
     Object(Object<'a>),
     /// A list, set or map of objects.
@@ -78,7 +78,7 @@ pub(super) enum Shape<'a> {
 pub(super) struct Object<'a> {
     pub(super) provider: &'a Provider,
     /// The type that it belongs to. A configuration has none.
-    pub(super) owner: Option<(Holder, Name)>,
+    pub(super) owner: Option<(TypeHolder, Name)>,
     /// The names that lead here from the body, each followed by a dot.
     path: String,
     attributes: &'a BTreeMap<Name, Attribute>,
@@ -96,7 +96,7 @@ pub(super) enum Presence {
 
 /// What is known about a name.
 #[derive(Clone, Default)]
-pub(super) struct Facts {
+pub(super) struct NameFacts {
     pub(super) kind: Option<NameKind>,
     pub(super) type_name: String,
     pub(super) presence: Presence,
@@ -116,7 +116,7 @@ pub(super) struct Facts {
 #[derive(Clone)]
 pub(super) struct Member<'a> {
     pub(super) shape: Shape<'a>,
-    pub(super) facts: Facts,
+    pub(super) facts: NameFacts,
 }
 
 impl<'a> Shape<'a> {
@@ -131,7 +131,7 @@ impl<'a> Shape<'a> {
             Self::Object(object) => (address(object.attributes), 2),
             Self::Collection(_, object) => (address(object.attributes), 3),
             Self::Type(kind) => (address(*kind), 4),
-            Self::Holder(provider, holder) => (
+            Self::TypeHolder(provider, holder) => (
                 address(*provider),
                 5 + HOLDERS
                     .iter()
@@ -155,8 +155,8 @@ impl<'a> Shape<'a> {
         Some(match body.owner {
             None if body.is_kubernetes() => "#Kubernetes",
             None => "#Provider",
-            Some((Holder::Types(Kind::Resource), _)) => "#Resource",
-            Some((Holder::Types(Kind::Data), _)) => "#Data",
+            Some((TypeHolder::Types(Kind::Resource), _)) => "#Resource",
+            Some((TypeHolder::Types(Kind::Data), _)) => "#Data",
             Some(_) => "#Ephemeral",
         })
     }
@@ -172,7 +172,7 @@ impl<'a> Shape<'a> {
     pub(super) fn keys(&self) -> Vec<Key> {
         match self {
             Self::Package(_) => vec![Key::identifier("#Provider")],
-            Self::Holder(provider, holder) => holder
+            Self::TypeHolder(provider, holder) => holder
                 .names(&provider.schema)
                 .into_iter()
                 .map(Key::regular)
@@ -199,7 +199,7 @@ impl<'a> Shape<'a> {
                 .then(|| body(provider, None, &provider.schema.provider)),
             Self::Object(object) => object.member(key),
             _ if !key.is_regular => None,
-            Self::Holder(provider, holder) => type_in(provider, *holder, &key.name),
+            Self::TypeHolder(provider, holder) => type_in(provider, *holder, &key.name),
             Self::Function(_, function) => parameter(function, &key.name),
             Self::Collection(nesting, object) if object.may_be_struct(*nesting) => {
                 object.member(key)
@@ -227,10 +227,10 @@ impl<'a> Shape<'a> {
     }
 }
 
-fn typed(type_name: impl ToString) -> Facts {
-    Facts {
+fn typed(type_name: impl ToString) -> NameFacts {
+    NameFacts {
         type_name: type_name.to_string(),
-        ..Facts::default()
+        ..NameFacts::default()
     }
 }
 
@@ -242,12 +242,16 @@ fn value(kind: &Type) -> Member<'_> {
 }
 
 /// Describes the block of one of a provider's types, or its configuration if `owner` is `None`.
-fn body<'a>(provider: &'a Provider, owner: Option<(Holder, Name)>, block: &'a Block) -> Member<'a> {
+fn body<'a>(
+    provider: &'a Provider,
+    owner: Option<(TypeHolder, Name)>,
+    block: &'a Block,
+) -> Member<'a> {
     let type_name = owner.as_ref().map_or_else(
         || format!("provider {}", provider.name),
         |(holder, _)| holder.noun().to_owned(),
     );
-    let facts = Facts {
+    let facts = NameFacts {
         kind: Some(NameKind::Type),
         documentation: block.description.clone(),
         deprecation: block.deprecated.clone(),
@@ -268,11 +272,11 @@ fn body<'a>(provider: &'a Provider, owner: Option<(Holder, Name)>, block: &'a Bl
 }
 
 /// Looks up the type, action or function `name` among those that `holder` lists.
-fn type_in<'a>(provider: &'a Provider, holder: Holder, name: &Name) -> Option<Member<'a>> {
+fn type_in<'a>(provider: &'a Provider, holder: TypeHolder, name: &Name) -> Option<Member<'a>> {
     let found = match holder {
-        Holder::Types(kind) => provider.schema.get(kind, name)?,
-        Holder::Actions => provider.schema.actions.get(name.as_str())?,
-        Holder::Functions => {
+        TypeHolder::Types(kind) => provider.schema.get(kind, name)?,
+        TypeHolder::Actions => provider.schema.actions.get(name.as_str())?,
+        TypeHolder::Functions => {
             let function = provider.schema.functions.get(name.as_str())?;
             let parameters: Vec<String> = function
                 .parameters
@@ -280,7 +284,7 @@ fn type_in<'a>(provider: &'a Provider, holder: Holder, name: &Name) -> Option<Me
                 .map(|parameter| format!("{}: {}", parameter.name, parameter.kind))
                 .collect();
             let signature = format!("function({}) {}", parameters.join(", "), function.result);
-            let facts = Facts {
+            let facts = NameFacts {
                 kind: Some(NameKind::Function),
                 documentation: function.description.clone(),
                 ..typed(signature)
@@ -330,7 +334,7 @@ fn parameter<'a>(function: &'a FunctionSchema, name: &str) -> Option<Member<'a>>
         ),
         None => return None,
     };
-    let facts = Facts {
+    let facts = NameFacts {
         presence,
         traits: vec![word.to_owned()],
         documentation: documentation.to_owned(),
@@ -348,7 +352,7 @@ impl<'a> Object<'a> {
     }
 
     fn is_resource(&self) -> bool {
-        matches!(self.owner, Some((Holder::Types(Kind::Resource), _)))
+        matches!(self.owner, Some((TypeHolder::Types(Kind::Resource), _)))
     }
 
     fn conventions(&self) -> Conventions {
@@ -409,28 +413,28 @@ impl<'a> Object<'a> {
                     .find(|(holder, name, _)| *name == label && !holder.names(schema).is_empty())?;
                 let documentation = format!("The {noun}s of {}.", self.provider.name);
                 (
-                    Shape::Holder(self.provider, *holder),
-                    Facts {
+                    Shape::TypeHolder(self.provider, *holder),
+                    NameFacts {
                         kind: Some(NameKind::Type),
                         documentation,
                         ..typed(format!("{noun}s"))
                     },
                 )
             }
-            (Some((Holder::Types(Kind::Resource | Kind::Data), _)), "$object") => {
+            (Some((TypeHolder::Types(Kind::Resource | Kind::Data), _)), "$object") => {
                 let documentation =
                     "The object's actual attributes, regardless of what the body sets.".to_owned();
                 let view = self.below("$object", self.attributes, self.block, false);
                 (
                     Shape::Object(view),
-                    Facts {
+                    NameFacts {
                         presence: Presence::ReadOnly,
                         documentation,
                         ..typed("struct")
                     },
                 )
             }
-            (Some((Holder::Types(Kind::Resource), name)), "$import") => {
+            (Some((TypeHolder::Types(Kind::Resource), name)), "$import") => {
                 let identity = &schema
                     .get(Kind::Resource, name)?
                     .identity_schema
@@ -440,7 +444,7 @@ impl<'a> Object<'a> {
                     "The ID or the identity of an existing object to import.".to_owned();
                 (
                     Shape::Object(self.below("$import", &identity.attributes, None, false)),
-                    Facts {
+                    NameFacts {
                         documentation,
                         ..typed("string | struct")
                     },
@@ -472,7 +476,7 @@ impl<'a> Object<'a> {
     fn documented(&self, name: &str) -> Option<&'a AttributeDocs> {
         let block = match &self.owner {
             None => Documented::Configuration,
-            Some((Holder::Types(kind), name)) => Documented::Type(*kind, name),
+            Some((TypeHolder::Types(kind), name)) => Documented::Type(*kind, name),
             Some(_) => return None,
         };
         self.provider
@@ -482,7 +486,7 @@ impl<'a> Object<'a> {
     }
 
     /// Adds what the schema says about a replacement.
-    fn with_replacement(&self, name: &str, mut facts: Facts) -> Facts {
+    fn with_replacement(&self, name: &str, mut facts: NameFacts) -> NameFacts {
         if self.is_resource() && facts.presence != Presence::ReadOnly && !self.path.starts_with('$')
         {
             facts.may_replace = !self
@@ -536,7 +540,7 @@ impl<'a> Object<'a> {
             .filter(|(applies, _)| *applies)
             .map(|(_, word)| word.to_owned());
 
-        let facts = Facts {
+        let facts = NameFacts {
             presence,
             traits: words
                 .chain(default.map(|value| format!("default {value}")))
@@ -574,7 +578,7 @@ impl<'a> Object<'a> {
         if *max_items > 0 && written == *nesting {
             traits.push(format!("at most {max_items}"));
         }
-        let facts = Facts {
+        let facts = NameFacts {
             presence,
             traits,
             documentation: block.description.clone(),

@@ -6,7 +6,7 @@ use pravo_model::text::one_line;
 
 use super::describe::describe_part;
 use super::graph::Graph;
-use super::packages::Packages;
+use super::packages::PackageArena;
 use super::tree::{Kind, Label, Node};
 use super::{Context, NameKind, Snapshot, Symbol};
 
@@ -15,7 +15,7 @@ const MAXIMUM_DEPTH: usize = 32;
 
 impl Snapshot {
     pub(crate) fn document_symbols(&self, context: &dyn Context, file: &Path) -> Vec<Symbol> {
-        let packages = Packages::new();
+        let packages = PackageArena::new();
         let mut graph = Graph::new(self, context, &packages);
         self.tree(file)
             .map(|tree| symbols(&mut graph, tree.node(0), 0))

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use pravo_model::{Address, Segment};
 use pravo_workspace::preview::Declarations;
 
-use super::fields::{self, Fields};
+use super::fields::{self, MoveFields};
 use super::name::NewName;
-use super::{BY_HAND, Edits, Refusal, Rename, moves};
+use super::{BY_HAND, Refusal, Rename, RenameEdits, moves};
 use crate::analysis::{NameKind, is_definition};
 
 impl Rename<'_> {
@@ -25,7 +25,7 @@ impl Rename<'_> {
         &self,
         path: &[Segment],
         name: &NewName,
-        edits: &mut Edits,
+        edits: &mut RenameEdits,
     ) -> Result<(), Refusal> {
         if self.target.kind != NameKind::Resource {
             self.check_group(path)?;
@@ -41,7 +41,7 @@ impl Rename<'_> {
             .addresses(&labels)
             .ok_or_else(|| self.refusal(BY_HAND))?;
         moves::write_relative(
-            &Fields::below(self.view.snapshot(), &old),
+            &MoveFields::below(self.view.snapshot(), &old),
             &old,
             &new,
             edits,

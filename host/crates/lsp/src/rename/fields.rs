@@ -13,7 +13,7 @@ use pravo_model::{Address, Segment};
 use crate::analysis::{Snapshot, parse_text};
 
 /// A declaration whose path is written out.
-pub(super) struct Written {
+pub(super) struct WrittenField {
     pub(super) file: PathBuf,
     pub(super) text: Arc<str>,
     pub(super) address: Address,
@@ -33,30 +33,30 @@ pub(super) struct Shorthand {
 }
 
 #[derive(Default)]
-pub(super) struct Fields {
-    pub(super) declarations: Vec<Written>,
+pub(super) struct MoveFields {
+    pub(super) declarations: Vec<WrittenField>,
     /// Each has the address of the struct that it is in.
-    pub(super) moves: Vec<Written>,
+    pub(super) moves: Vec<WrittenField>,
     /// Whether there is a comprehension inside the field.
     has_comprehension: bool,
 }
 
-struct Search<'s> {
+struct FieldSearch<'s> {
     target: &'s Address,
     file: &'s PathBuf,
     text: &'s Arc<str>,
-    found: &'s mut Fields,
+    found: &'s mut MoveFields,
 }
 
 /// What surrounds a declaration.
 #[derive(Clone, Default)]
-struct Around {
+struct Surroundings {
     address: Option<Address>,
     conditions: usize,
     shorthand: Option<Shorthand>,
 }
 
-impl Fields {
+impl MoveFields {
     /// Finds the declarations of `target` in a package, and the `$from` fields above, at and below
     /// it.
     pub(super) fn below(snapshot: &Snapshot, target: &Address) -> Self {
@@ -67,7 +67,7 @@ impl Fields {
                 .leading_attributes()
                 .filter(|attribute| matches!(attribute.name(), "if" | "ignore"))
                 .count();
-            Search {
+            FieldSearch {
                 target,
                 file,
                 text,
@@ -75,9 +75,9 @@ impl Fields {
             }
             .declarations(
                 &parsed.declarations,
-                &Around {
+                &Surroundings {
                     conditions,
-                    ..Around::default()
+                    ..Surroundings::default()
                 },
             );
         }
@@ -94,8 +94,8 @@ impl Fields {
     }
 }
 
-impl Search<'_> {
-    fn declarations(&mut self, declarations: &[Declaration], around: &Around) {
+impl FieldSearch<'_> {
+    fn declarations(&mut self, declarations: &[Declaration], around: &Surroundings) {
         for declaration in declarations {
             match declaration {
                 Declaration::Field(field) => self.field(field, around),
@@ -105,7 +105,7 @@ impl Search<'_> {
                         .address
                         .as_ref()
                         .is_some_and(|address| self.target.contains(address));
-                    let around = Around {
+                    let around = Surroundings {
                         conditions: around.conditions + 1,
                         ..around.clone()
                     };
@@ -119,7 +119,7 @@ impl Search<'_> {
         }
     }
 
-    fn value(&mut self, value: &Expression, around: &Around) {
+    fn value(&mut self, value: &Expression, around: &Surroundings) {
         for inner in structs(value) {
             let shorthand = if inner.open.is_none() {
                 around.shorthand.clone()
@@ -128,7 +128,7 @@ impl Search<'_> {
             };
             self.declarations(
                 &inner.declarations,
-                &Around {
+                &Surroundings {
                     shorthand,
                     ..around.clone()
                 },
@@ -138,7 +138,7 @@ impl Search<'_> {
 
     /// Records a field if it is a `$from` or declares the target, and descends into it if it is
     /// above, at or below the target. Optional and required fields are skipped.
-    fn field(&mut self, field: &Field, around: &Around) {
+    fn field(&mut self, field: &Field, around: &Surroundings) {
         if field.constraint.is_some() {
             return;
         }
@@ -155,7 +155,7 @@ impl Search<'_> {
                 labels: 1,
             },
         };
-        let written = |address: &Address| Written {
+        let written = |address: &Address| WrittenField {
             file: self.file.clone(),
             text: self.text.clone(),
             address: address.clone(),
@@ -182,7 +182,7 @@ impl Search<'_> {
         }
         self.value(
             &field.value,
-            &Around {
+            &Surroundings {
                 address: Some(address),
                 conditions: around.conditions,
                 shorthand: Some(shorthand),

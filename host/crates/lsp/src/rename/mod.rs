@@ -21,10 +21,10 @@ use pravo_model::{Address, Segment};
 use pravo_workspace::Error;
 use pravo_workspace::preview::{Declarations, Preview};
 
-use self::fields::Fields;
+use self::fields::MoveFields;
 use self::name::NewName;
 use crate::analysis::{LabelReader, Location, NoPath, Occurrence, Snapshot, Target};
-use crate::context::View;
+use crate::context::DocumentView;
 use crate::packages::PackageId;
 use crate::roots::{directories_of, module_of};
 
@@ -38,9 +38,9 @@ const MOST_STAGES: usize = 100;
 
 /// The replacements in each file, by offset. They do not overlap.
 #[derive(Default)]
-pub(crate) struct Edits(pub(crate) BTreeMap<PathBuf, Vec<(Range<usize>, String)>>);
+pub(crate) struct RenameEdits(pub(crate) BTreeMap<PathBuf, Vec<(Range<usize>, String)>>);
 
-impl Edits {
+impl RenameEdits {
     fn add(&mut self, path: &Path, range: Range<usize>, text: String) {
         let edits = self.0.entry(path.to_owned()).or_default();
         // An insertion comes before a replacement that starts at the same offset.
@@ -81,7 +81,7 @@ impl Edits {
 
 /// A name that can be changed, as far as that does not depend on the new one.
 pub(crate) struct Rename<'v> {
-    view: &'v View<'v>,
+    view: &'v DocumentView<'v>,
     pub(crate) target: Target,
     occurrences: Vec<Occurrence>,
 }
@@ -89,7 +89,7 @@ pub(crate) struct Rename<'v> {
 impl<'v> Rename<'v> {
     /// Prepares to rename the name at `offset`. Refuses if not all of its uses can be found, or if
     /// no new name would be safe.
-    pub(crate) fn at(view: &'v View<'v>, offset: usize) -> Result<Self, Refusal> {
+    pub(crate) fn at(view: &'v DocumentView<'v>, offset: usize) -> Result<Self, Refusal> {
         let target = view
             .snapshot()
             .target_at(view, &view.path, offset)
@@ -111,9 +111,9 @@ impl<'v> Rename<'v> {
 
     /// The edits that rename the target to `new_name`, including the `$from` fields that keep its
     /// objects.
-    pub(crate) fn to(&self, new_name: &str) -> Result<Edits, Refusal> {
+    pub(crate) fn to(&self, new_name: &str) -> Result<RenameEdits, Refusal> {
         let name = NewName::parse(&self.target, new_name).map_err(|why| self.refusal(&why))?;
-        let mut edits = Edits::default();
+        let mut edits = RenameEdits::default();
         if name.text == self.target.name {
             return Ok(edits);
         }
@@ -121,7 +121,7 @@ impl<'v> Rename<'v> {
             let text = name.written(*role, self.text_at(location)).ok_or_else(|| {
                 self.refusal(&format!(
                     "{} refers to it without quotes, so the new name has to be an identifier",
-                    self.place(location)
+                    self.file_and_line(location)
                 ))
             })?;
             edits.add(&location.path, location.range.clone(), text);
@@ -185,7 +185,7 @@ impl<'v> Rename<'v> {
             ) {
                 (Some(shared), _) => format!(
                     "the name at {} also stands for other fields; {BY_HAND}",
-                    self.place(&shared.location)
+                    self.file_and_line(&shared.location)
                 ),
                 (_, Some(why)) => why,
                 (None, None) => return self.check_owner(),
@@ -200,12 +200,12 @@ impl<'v> Rename<'v> {
         Some(match self.view.snapshot().label_reader(self.view, path)? {
             LabelReader::Pattern(at) => format!(
                 "the pattern at {} uses its name as a value; {BY_HAND}",
-                self.place(&at)
+                self.file_and_line(&at)
             ),
             LabelReader::Struct(name, at) => format!(
                 "{} uses {name} as a whole, so the names of its fields may be used as values; \
                  {BY_HAND}",
-                self.place(&at)
+                self.file_and_line(&at)
             ),
         })
     }
@@ -251,7 +251,7 @@ impl<'v> Rename<'v> {
 
     /// Checks that, after `edits`, the new name stands for the same field or variable in all of its
     /// places, and in no others.
-    fn check_bindings(&self, edits: &Edits) -> Result<(), Refusal> {
+    fn check_bindings(&self, edits: &RenameEdits) -> Result<(), Refusal> {
         let edited = Snapshot::new(
             self.view
                 .snapshot()
@@ -283,7 +283,7 @@ impl<'v> Rename<'v> {
     }
 
     /// Adds the `$from` fields, and checks that every object is kept as it is.
-    fn keep_objects(&self, name: &NewName, edits: &mut Edits) -> Result<(), Refusal> {
+    fn keep_objects(&self, name: &NewName, edits: &mut RenameEdits) -> Result<(), Refusal> {
         let stages = self.stages()?;
         let addresses = self
             .target
@@ -292,7 +292,7 @@ impl<'v> Rename<'v> {
             .ok()
             .and_then(|path| name.addresses(path));
         if let Some((old, new)) = &addresses {
-            let fields = Fields::below(self.view.snapshot(), old);
+            let fields = MoveFields::below(self.view.snapshot(), old);
             if self.needs_move(old, &stages, &fields)? {
                 moves::write(&fields, old, new, edits)
                     .map_err(|why| self.refusal(&format!("{why}; {BY_HAND}")))?;
@@ -307,7 +307,7 @@ impl<'v> Rename<'v> {
     fn check_effects(
         &self,
         stages: &[(Preview, Declarations)],
-        edits: &Edits,
+        edits: &RenameEdits,
         renamed: impl Fn([&Declarations; 2]) -> Vec<(Address, Address)>,
     ) -> Result<(), Refusal> {
         for (index, (preview, before)) in stages.iter().enumerate() {
@@ -337,7 +337,7 @@ impl<'v> Rename<'v> {
             .preview
             .clone()
             .ok_or_else(|| self.refusal(NOT_A_ROOT))?;
-        let unchanged = Edits::default();
+        let unchanged = RenameEdits::default();
         let declarations = self
             .evaluate(&own, &unchanged)
             .map_err(|error| self.refusal(&format!("the root has an error: {error}")))?;
@@ -365,7 +365,7 @@ impl<'v> Rename<'v> {
         &self,
         address: &Address,
         stages: &[(Preview, Declarations)],
-        fields: &Fields,
+        fields: &MoveFields,
     ) -> Result<bool, Refusal> {
         let mut below = stages
             .iter()
@@ -399,14 +399,14 @@ impl<'v> Rename<'v> {
             Some(at) => Err(self.refusal(&format!(
                 "{} would take its $from for a member; rename it by hand, and give each of its \
                  resources a $from",
-                self.place(&at)
+                self.file_and_line(&at)
             ))),
             None => Ok(()),
         }
     }
 
     /// What the root declares with `edits` applied to its files.
-    fn evaluate(&self, preview: &Preview, edits: &Edits) -> Result<Declarations, String> {
+    fn evaluate(&self, preview: &Preview, edits: &RenameEdits) -> Result<Declarations, String> {
         let mut overlay = self.view.documents.overlay();
         self.view
             .snapshot()
@@ -435,7 +435,7 @@ impl<'v> Rename<'v> {
     }
 
     /// A file's name and a line.
-    fn place(&self, location: &Location) -> String {
+    fn file_and_line(&self, location: &Location) -> String {
         let name = location.path.file_name().unwrap_or_default().display();
         let text = self.view.documents.text(&location.path);
         text.map_or_else(

@@ -13,16 +13,16 @@ use pravo_cue::syntax::literal;
 use pravo_model::{Address, Segment};
 use pravo_specification::previous_address;
 
-use super::Edits;
-use super::fields::{DEFINITION, Fields, Shorthand, Written, range, structs};
+use super::RenameEdits;
+use super::fields::{DEFINITION, MoveFields, Shorthand, WrittenField, range, structs};
 
 /// Adds the edits that record a move from `old` to `new`: rewrites each `$from` at or below `old`,
 /// and gives the field one if it has none. Fails if a relevant `$from` is not a literal.
 pub(super) fn write(
-    fields: &Fields,
+    fields: &MoveFields,
     old: &Address,
     new: &Address,
-    edits: &mut Edits,
+    edits: &mut RenameEdits,
 ) -> Result<(), String> {
     let value_at = |owner: &Address| {
         let renamed = owner.rebase(old, new);
@@ -51,10 +51,10 @@ pub(super) fn write(
 
 /// Like [`write`], for a field of a definition.
 pub(super) fn write_relative(
-    fields: &Fields,
+    fields: &MoveFields,
     old: &Address,
     new: &Address,
-    edits: &mut Edits,
+    edits: &mut RenameEdits,
 ) -> Result<(), String> {
     let relative = |address: &Address| {
         let last =
@@ -94,11 +94,11 @@ fn value<'a>(addresses: impl Iterator<Item = &'a str>) -> String {
 /// Gives the field at `old` a `$from` under every condition under which it exists. One
 /// unconditional declaration suffices; otherwise each declaration needs its own.
 fn insert_where_missing(
-    fields: &Fields,
+    fields: &MoveFields,
     old: &Address,
     new: &Address,
     value: &str,
-    edits: &mut Edits,
+    edits: &mut RenameEdits,
 ) {
     let unconditional = fields
         .declarations
@@ -116,11 +116,11 @@ fn insert_where_missing(
     };
 
     for declaration in declarations {
-        let is_inside = |existing: &Written| {
+        let is_inside = |existing: &WrittenField| {
             existing.file == declaration.file
                 && range(declaration.value.span()).contains(&existing.shorthand.outermost.start)
         };
-        let covers = |existing: &Written| {
+        let covers = |existing: &WrittenField| {
             existing.conditions == 0
                 || existing.conditions == declaration.conditions && is_inside(existing)
         };
@@ -135,7 +135,7 @@ fn insert_where_missing(
 }
 
 /// The addresses that the innermost `$from` at or above an address gives for it.
-fn previous(fields: &Fields, address: &Address) -> Result<Vec<Address>, String> {
+fn previous(fields: &MoveFields, address: &Address) -> Result<Vec<Address>, String> {
     let enclosing = fields
         .moves
         .iter()
@@ -178,7 +178,7 @@ fn literal_texts(value: &Expression) -> Option<Vec<String>> {
 }
 
 /// The offset after the `{` of a declaration's last struct literal.
-fn braces(declaration: &Written) -> Option<usize> {
+fn braces(declaration: &WrittenField) -> Option<usize> {
     structs(&declaration.value)
         .into_iter()
         .rev()
@@ -187,7 +187,7 @@ fn braces(declaration: &Written) -> Option<usize> {
 
 /// Adds a `$from` as the first field between the braces of a declaration. If it has none, another
 /// declaration follows it.
-fn insert(declaration: &Written, address: &Address, value: &str, edits: &mut Edits) {
+fn insert(declaration: &WrittenField, address: &Address, value: &str, edits: &mut RenameEdits) {
     let text = &*declaration.text;
     let Shorthand { outermost, labels } = &declaration.shorthand;
     let open = braces(declaration);

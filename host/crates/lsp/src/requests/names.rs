@@ -11,7 +11,7 @@ use gen_lsp_types::{
 
 use super::Answer;
 use crate::analysis::{Completion, NameKind, Symbol};
-use crate::context::View;
+use crate::context::DocumentView;
 use crate::packages::{PackageId, Workspace};
 use crate::text::Text;
 
@@ -22,7 +22,7 @@ const MOST_SYMBOLS: usize = 1_000;
 pub(super) fn cursor<'w>(
     workspace: &'w mut Workspace,
     at: &TextDocumentPositionParams,
-) -> Option<(View<'w>, usize)> {
+) -> Option<(DocumentView<'w>, usize)> {
     let view = workspace.view(&at.text_document.uri)?;
     let offset = view.text.offset(at.position);
     Some((view, offset))
@@ -105,7 +105,7 @@ pub(super) fn document_symbols(
             symbols, &view.text,
         ))));
     }
-    let mut all = Search {
+    let mut all = SymbolSearch {
         query: String::new(),
         limit: usize::MAX,
         found: Vec::new(),
@@ -145,7 +145,7 @@ pub(super) fn workspace_symbols(
             document.uri.clone(),
         )
     });
-    let mut search = Search {
+    let mut search = SymbolSearch {
         query: params.query.to_lowercase(),
         limit: MOST_SYMBOLS,
         found: Vec::new(),
@@ -175,14 +175,14 @@ pub(super) fn workspace_symbols(
     )))
 }
 
-struct Search {
+struct SymbolSearch {
     /// In lower case. A name matches if it has these characters in this order.
     query: String,
     limit: usize,
     found: Vec<SymbolInformation>,
 }
 
-impl Search {
+impl SymbolSearch {
     #[expect(
         deprecated,
         reason = "the struct has no default, so its deprecated field has to be named"

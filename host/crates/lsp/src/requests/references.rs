@@ -8,7 +8,7 @@ use gen_lsp_types::{self as lsp, ReferenceParams};
 use super::Answer;
 use super::names::cursor;
 use crate::analysis::Role;
-use crate::context::View;
+use crate::context::DocumentView;
 use crate::packages::{PackageId, Workspace};
 use crate::roots::{directories_of, module_of};
 
@@ -37,7 +37,7 @@ fn locations(workspace: &mut Workspace, params: &ReferenceParams) -> Option<Vec<
                 continue;
             };
             let preview = workspace.preview(&id).ok().flatten();
-            let other = View {
+            let other = DocumentView {
                 path,
                 text,
                 documents: &workspace.documents,

@@ -8,7 +8,7 @@ use lsp_server::ErrorCode;
 
 use super::names::cursor;
 use super::{Answer, error};
-use crate::context::View;
+use crate::context::DocumentView;
 use crate::documents::reopening_advice;
 use crate::packages::Workspace;
 use crate::rename::{Refusal, Rename};
@@ -69,7 +69,7 @@ pub(super) fn rename(
 fn with_rename<T>(
     workspace: &mut Workspace,
     at: &TextDocumentPositionParams,
-    answer: impl FnOnce(&View<'_>, Rename<'_>) -> Result<T, Refusal>,
+    answer: impl FnOnce(&DocumentView<'_>, Rename<'_>) -> Result<T, Refusal>,
 ) -> Answer<Option<T>> {
     if let Some(path) = workspace.documents.out_of_step.first() {
         return Err(error(ErrorCode::RequestFailed, reopening_advice(path)));

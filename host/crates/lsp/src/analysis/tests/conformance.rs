@@ -18,7 +18,7 @@ use pravo_diag::{Diagnostic, SourceMap};
 use super::{MAIN, Surroundings};
 use crate::analysis::Snapshot;
 use crate::analysis::graph::{Graph, Part, Vertex};
-use crate::analysis::packages::Packages;
+use crate::analysis::packages::PackageArena;
 use crate::analysis::tree::{Key, Kind, Label};
 
 const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../tests/conformance");
@@ -31,7 +31,7 @@ fn the_analysis_finds_the_fields_that_the_evaluator_produces() {
             continue;
         };
         let snapshot = Snapshot::new([(MAIN.into(), text.into())]);
-        let packages = Packages::new();
+        let packages = PackageArena::new();
         let mut comparison = Comparison {
             graph: Graph::new(&snapshot, &Surroundings, &packages),
             allows_extra_fields: has_choices(&snapshot),
