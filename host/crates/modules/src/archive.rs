@@ -132,7 +132,9 @@ impl Listing {
             .filter_map(|(at, _)| path.get(..at))
             .try_for_each(|parent| self.reserve(parent, true))?;
         self.size = self.size.saturating_add(size);
-        self.files.extend((!is_directory).then(|| path.into()));
+        if !is_directory {
+            self.files.insert(path.into());
+        }
         match path {
             _ if self.size > MAX_BYTES => {
                 Err(format!("it unpacks to more than {} MiB", MAX_BYTES >> 20))

@@ -106,7 +106,11 @@ impl Configuration {
 
     fn of_list(text: &str) -> Result<Self, String> {
         let mut configuration = Self::default();
-        for entry in text.split(',').filter(|_| !text.is_empty()) {
+        if text.is_empty() {
+            return Ok(configuration);
+        }
+
+        for entry in text.split(',') {
             let (earlier, what) = match entry.split_once('=') {
                 Some((prefix, registry)) => (
                     configuration
@@ -245,10 +249,12 @@ impl TryFrom<String> for Registry {
         {
             return Err(format!("{address:?} is not HOST[:PORT][/PATH]"));
         }
-        let name = host
-            .rsplit_once(':')
-            .filter(|_| !host.ends_with(']'))
-            .map_or(host, |(name, _)| name);
+
+        // The colons in a bracketed IPv6 address do not start a port.
+        let name = match host.rsplit_once(':') {
+            Some((name, _port)) if !host.ends_with(']') => name,
+            _ => host,
+        };
         let scheme = match suffix {
             Some("insecure") => Scheme::Http,
             None if matches!(name, "localhost" | "127.0.0.1" | "[::1]") => Scheme::Http,

@@ -57,7 +57,8 @@ impl Contents {
 }
 
 fn read_all(paths: BTreeMap<PathBuf, PathBuf>) -> Result<BTreeMap<String, Vec<u8>>, Diagnostic> {
-    let (mut files, mut size) = (BTreeMap::new(), 0);
+    let mut files = BTreeMap::new();
+    let mut size = 0;
     for (name, path) in paths {
         let bytes = pravo_files::read_bytes(&path, MAX_BYTES)
             .map_err(|error| file_error("read", &path, &error))?;
@@ -91,7 +92,8 @@ fn is_left_out(top: &Path, name: &Path) -> bool {
 }
 
 fn files_below(top: &Path) -> Result<Vec<PathBuf>, Diagnostic> {
-    let (mut files, mut directories) = (Vec::new(), vec![PathBuf::new()]);
+    let mut files = Vec::new();
+    let mut directories = vec![PathBuf::new()];
     while let Some(directory) = directories.pop() {
         let unreadable = |error| file_error("list", &top.join(&directory), &error);
         for entry in top.join(&directory).read_dir().map_err(unreadable)? {

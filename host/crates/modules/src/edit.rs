@@ -52,7 +52,8 @@ pub fn create(
     language: Option<&str>,
     source: Option<Source>,
 ) -> Result<(), Diagnostic> {
-    let (oldest, newest) = (OLDEST_LANGUAGE, LanguageVersion::NEWEST);
+    let oldest = OLDEST_LANGUAGE;
+    let newest = LanguageVersion::NEWEST;
     let default = language_in(directory).max(LanguageVersion::default());
     let language = language
         .map_or(Some(default), LanguageVersion::parse)
@@ -91,11 +92,13 @@ pub fn write_dependencies(directory: &Path, dependencies: &Dependencies) -> Resu
 
 /// Returns `None` unless the result reads back as these dependencies.
 fn with_dependencies(text: &str, dependencies: &Dependencies) -> Option<String> {
-    let (mut edited, mut rest, mut field) = (
-        String::new(),
-        0,
-        Some(deps_field(dependencies)).filter(|_| !dependencies.is_empty()),
-    );
+    let mut edited = String::new();
+    let mut rest = 0;
+    let mut field = if dependencies.is_empty() {
+        None
+    } else {
+        Some(deps_field(dependencies))
+    };
     for (_, span) in ModuleFile::of(&parse(text)?)
         .ok()?
         .fields

@@ -98,13 +98,17 @@ impl Fetcher {
     }
 
     fn get(&self, release: &Release, pin: Option<ContentHash>) -> Result<Arc<Archive>, Diagnostic> {
-        let known = pin.filter(|_| !self.checks_tags).and_then(|pin| {
-            lock(&self.archives)
+        let known = match pin {
+            Some(pin) if !self.checks_tags => lock(&self.archives)
                 .get(&pin)
                 .cloned()
-                .or_else(|| cached(&self.root, pin).map(Arc::new))
-        });
-        let archive = known.map_or_else(|| self.download(release, pin).map(Arc::new), Ok)?;
+                .or_else(|| cached(&self.root, pin).map(Arc::new)),
+            _ => None,
+        };
+        let archive = match known {
+            Some(archive) => archive,
+            None => Arc::new(self.download(release, pin)?),
+        };
         lock(&self.archives).insert(archive.digest, Arc::clone(&archive));
         Ok(archive)
     }

@@ -16,7 +16,8 @@ pub fn get(
     queries: &[String],
 ) -> Result<Dependencies, Errors> {
     let file = reader.module_file()?.clone();
-    let (main, mut dependencies) = (file.id().ok(), file.dependencies);
+    let main = file.id().ok();
+    let mut dependencies = file.dependencies;
     let wanted: Vec<Release> = queries
         .iter()
         .map(|query| resolve(fetcher, &dependencies, query))
@@ -38,7 +39,8 @@ pub fn get(
     }
     loop {
         reader.set_dependencies(dependencies.clone());
-        let (listed, before) = (reader.listed_releases()?, dependencies.clone());
+        let listed = reader.listed_releases()?;
+        let before = dependencies.clone();
         listed
             .iter()
             .try_for_each(|release| check_allows(reader, release, &wanted))?;

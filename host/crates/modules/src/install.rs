@@ -80,11 +80,9 @@ pub fn install(reader: &mut Reader, previous: &Pins) -> Result<Vec<Diagnostic>, 
             })
             .collect());
     }
-    let (all, listed, mut warnings) = (
-        reader.all_dependencies()?,
-        reader.dependencies()?,
-        Vec::new(),
-    );
+    let all = reader.all_dependencies()?;
+    let listed = reader.dependencies()?;
+    let mut warnings = Vec::new();
     for (release, _) in previous.iter().filter(|(release, _)| {
         release_of(&all, &release.id()).is_ok_and(|now| now.as_ref() == Some(release))
     }) {

@@ -46,7 +46,8 @@ impl Publication {
         environment: &Environment,
     ) -> Result<Self, Errors> {
         let file = reader.module_file()?.clone();
-        let (release, source) = (release(&file, version)?, source(&file)?);
+        let release = release(&file, version)?;
+        let source = source(&file)?;
         check_fields(&file)?;
         if tidy(reader, fetcher)? != file.dependencies {
             let has_local = directory.join(LOCAL_MODULE_FILE).exists();

@@ -60,7 +60,9 @@ impl Registries {
 
     /// The repository of a module and the prefix of its tags, or `None` if its registry is `none`.
     fn open(&self, path: &str) -> Result<Option<(Repository<'_>, String)>, Diagnostic> {
-        (self.refusal)(path).map_or(Ok(()), Err)?;
+        if let Some(refusal) = (self.refusal)(path) {
+            return Err(refusal);
+        }
         let configuration = self.configuration.as_ref().map_err(Clone::clone)?;
         let Some(Location {
             repository: name,

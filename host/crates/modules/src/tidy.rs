@@ -15,7 +15,9 @@ pub fn tidy(reader: &mut Reader, fetcher: &Fetcher) -> Result<Dependencies, Erro
     let mut dependencies = reader.module_file()?.dependencies.clone();
     loop {
         reader.set_dependencies(dependencies.clone());
-        let (survey, before, mut denied) = (reader.survey()?, dependencies.clone(), None);
+        let survey = reader.survey()?;
+        let before = dependencies.clone();
+        let mut denied = None;
         list_used(&mut dependencies, &survey, &reader.dependencies()?);
         let used: Vec<Release> = survey.used.values().cloned().collect();
         raise(reader, &mut dependencies, &used)?;

@@ -116,9 +116,9 @@ impl Archive {
             size: 0,
         };
         let mut unpack = || {
-            self.checksum
-                .as_ref()
-                .map_or(Ok(()), |checksum| checksum.check(file))?;
+            if let Some(checksum) = &self.checksum {
+                checksum.check(file)?;
+            }
             file.rewind()?;
             match self.format {
                 Format::Zip => unzip(file, &mut target),
@@ -139,7 +139,8 @@ fn unzip(file: &File, target: &mut Target<'_>) -> io::Result<()> {
     let mut archive = ZipArchive::new(BufReader::new(file))?;
     for index in 0..archive.len() {
         let entry = archive.by_index(index)?;
-        let (name, mode) = (entry.name()?.into_owned(), entry.unix_mode().unwrap_or(0));
+        let name = entry.name()?.into_owned();
+        let mode = entry.unix_mode().unwrap_or(0);
         target.add(Path::new(&name), mode, (!entry.is_dir()).then_some(entry))?;
     }
     Ok(())
@@ -161,10 +162,8 @@ fn untar(file: &File, target: &mut Target<'_>) -> io::Result<()> {
     for entry in archive.entries()? {
         let entry = entry?;
         allowance.set(MAX_HEADERS.saturating_add(entry.size()));
-        let (name, mode) = (
-            entry.path()?.into_owned(),
-            entry.header().mode().unwrap_or(0),
-        );
+        let name = entry.path()?.into_owned();
+        let mode = entry.header().mode().unwrap_or(0);
         match entry.header().entry_type() {
             EntryType::XGlobalHeader => {}
             kind => target.add(&name, mode, (!kind.is_dir()).then_some(entry))?,
@@ -220,8 +219,9 @@ impl Target<'_> {
         }
         self.entries += 1;
         // Git would take its configuration from such a directory, and that can name programs.
-        if let Some(contents) =
-            contents.filter(|_| !name.iter().filter_map(|part| part.to_str()).any(is_git))
+        let is_in_git = name.iter().filter_map(|part| part.to_str()).any(is_git);
+        if let Some(contents) = contents
+            && !is_in_git
         {
             let path = self.directory.join(name);
             self.directories += path
@@ -229,7 +229,9 @@ impl Target<'_> {
                 .skip(1)
                 .take_while(|above| matches!(above.try_exists(), Ok(false)))
                 .count();
-            path.parent().map(fs::create_dir_all).transpose()?;
+            if let Some(parent) = path.parent() {
+                fs::create_dir_all(parent)?;
+            }
             let mut file = File::options()
                 .write(true)
                 .create(true)

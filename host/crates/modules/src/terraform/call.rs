@@ -24,7 +24,8 @@ pub(super) struct Call<'r> {
 
 impl<'r> Call<'r> {
     pub fn parse(request: &Request<'r>) -> Result<Self, Diagnostic> {
-        let (key, source) = (request.key, Source::parse(request.source)?);
+        let key = request.key;
+        let source = Source::parse(request.source)?;
         if !is_valid_key(key) {
             let error = Diagnostic::error(
                 "module.source",

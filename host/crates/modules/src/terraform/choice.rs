@@ -55,7 +55,7 @@ pub(super) struct Choice<'c> {
 impl InstallOptions {
     /// The list of the files in a directory, if they are exactly those of a pin.
     pub(super) fn listing_from(&self, mirrored: &Mirrored, pin: &LockedTree) -> Option<Listing> {
-        let git = Some(&self.environment).filter(|_| self.review.is_none());
+        let git = self.review.is_none().then_some(&self.environment);
         mirrored
             .read(git)
             .ok()?
@@ -77,10 +77,10 @@ impl<'c> Choice<'c> {
         }
         let files = match self.pin() {
             Some(pin) => self.pinned(pin),
-            None => self
-                .of_terraform()
-                .map(|mirrored| self.adopt(mirrored))
-                .unwrap_or_else(|| self.newest()),
+            None => match self.of_terraform() {
+                Some(mirrored) => self.adopt(mirrored),
+                None => self.newest(),
+            },
         }?;
         if matches!(self.call.source.package, Package::Unsupported(_)) {
             self.note_unsupported(&files);
@@ -100,7 +100,8 @@ impl<'c> Choice<'c> {
     /// The call's own pin, or else that of another call, unless Terraform has installed something
     /// else for this one.
     fn pin(&self) -> Option<&'c LockedTree> {
-        let (call, pins) = (self.call, &self.options.pins);
+        let call = self.call;
+        let pins = &self.options.pins;
         call.pin_in(pins).filter(|pin| call.fits(pin)).or_else(|| {
             let own = self.directory.own(call).filter(|own| self.may_adopt(own));
             // Without versions, only the files tell one commit of a branch from another.
@@ -243,13 +244,15 @@ impl<'c> Choice<'c> {
     }
 
     fn newest(&mut self) -> Result<Files, Diagnostic> {
-        self.options
-            .review
-            .as_ref()
-            .map_or(Ok(()), |review| review.check_source(self.call))?;
+        if let Some(review) = &self.options.review {
+            review.check_source(self.call)?;
+        }
         let version = self.downloader.newest(self.call)?;
         let known = self.known(version.as_ref()).next().cloned();
-        known.map_or_else(|| self.download(version.as_ref(), None), Ok)
+        match known {
+            Some(files) => Ok(files),
+            None => self.download(version.as_ref(), None),
+        }
     }
 
     fn download(
@@ -275,8 +278,11 @@ impl<'c> Choice<'c> {
         version: Option<&LooseVersion>,
         pin: Option<&LockedTree>,
     ) -> Result<(TempDir, Fetched), Diagnostic> {
-        let (call, review) = (self.call, self.options.review.as_ref());
-        review.map_or(Ok(()), |review| review.check_source(call))?;
+        let call = self.call;
+        let review = self.options.review.as_ref();
+        if let Some(review) = review {
+            review.check_source(call)?;
+        }
         if !matches!(
             call.source.package,
             Package::Directory(_) | Package::Unsupported(_)
@@ -328,7 +334,8 @@ impl<'c> Choice<'c> {
             ..
         }: Fetched,
     ) -> Files {
-        let (source, version) = (self.call.source.name.clone(), version.cloned());
+        let source = self.call.source.name.clone();
+        let version = version.cloned();
         let pin = Arc::new(LockedTree {
             source,
             version,

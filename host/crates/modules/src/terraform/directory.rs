@@ -91,7 +91,8 @@ pub(super) struct Directory {
 
 impl Directory {
     pub fn open(location: &Location) -> Result<Self, Diagnostic> {
-        let (path, file) = (location.path(), location.path().join(MANIFEST));
+        let path = location.path();
+        let file = location.path().join(MANIFEST);
         let manifest = match pravo_files::read_text(&file, MAX_MANIFEST) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(Manifest::default()),
             Ok(text) if text.trim().is_empty() => Ok(Manifest::default()),
@@ -160,10 +161,8 @@ impl Directory {
     /// are now, unless they were pravo's.
     pub fn replace(&mut self, key: &str, new: &Path) -> Result<Option<PathBuf>, Diagnostic> {
         let Location { root, written } = self.location.clone();
-        let (top, aside) = (
-            root.join(&written).join(key),
-            written.with_added_extension("replaced"),
-        );
+        let top = root.join(&written).join(key);
+        let aside = written.with_added_extension("replaced");
         let previous = self.forget(key);
         if previous.is_some() {
             // After a crash, no record must describe files that are gone.

@@ -191,7 +191,9 @@ impl Downloader {
         source: &Source,
         repository: &Repository,
     ) -> Result<(String, bool), Diagnostic> {
-        order.review.map_or(Ok(()), Review::check_git)?;
+        if let Some(review) = order.review {
+            review.check_git()?;
+        }
         let is_reviewed = order
             .review
             .is_none_or(|review| order.pin.is_some_and(|pin| review.has(pin)));
@@ -212,25 +214,20 @@ impl Downloader {
     }
 
     fn open(&mut self, archive: &Archive, staging: &Path) -> Result<File, Diagnostic> {
-        match archive
-            .url
-            .to_file_path()
-            .ok()
-            .filter(|_| archive.url.scheme() == "file")
+        if archive.url.scheme() == "file"
+            && let Ok(path) = archive.url.to_file_path()
         {
-            Some(path) => File::open(&path).map_err(|error| file_error("read", &path, &error)),
-            None => {
-                self.client()?
-                    .download(&archive.url, archive.token_of.as_ref(), MAX_BYTES, staging)
-            }
+            return File::open(&path).map_err(|error| file_error("read", &path, &error));
         }
+        self.client()?
+            .download(&archive.url, archive.token_of.as_ref(), MAX_BYTES, staging)
     }
 
     fn client(&mut self) -> Result<&mut ModuleClient, Diagnostic> {
-        let client = self
-            .client
-            .take()
-            .map_or_else(|| ModuleClient::new(&self.environment), Ok)?;
+        let client = match self.client.take() {
+            Some(client) => client,
+            None => ModuleClient::new(&self.environment)?,
+        };
         Ok(self.client.insert(client))
     }
 }

@@ -497,7 +497,9 @@ impl<'g> Git<'g> {
     /// Checks the size of a commit's files before they are written, and returns whether it has
     /// submodules.
     fn inspect(&self, commit: &str) -> Result<bool, String> {
-        let (mut size, mut has_submodules, mut declares_them) = (0_u64, false, false);
+        let mut size = 0_u64;
+        let mut has_submodules = false;
+        let mut declares_them = false;
         for (index, line) in self
             .run(&["ls-tree", "--full-tree", "-r", "-l", "-z", commit])?
             .split_terminator('\0')
@@ -580,7 +582,8 @@ fn output(command: &mut Command) -> Result<String, String> {
             .map(|stdout| pravo_files::read_stream(stdout, MAX_OUTPUT))
             .transpose()
             .inspect_err(|_| _ = child.kill());
-        let (status, mut complaint) = (child.wait()?, Vec::new());
+        let status = child.wait()?;
+        let mut complaint = Vec::new();
         complaints.rewind()?;
         complaints.take(MAX_COMPLAINT).read_to_end(&mut complaint)?;
         Ok((status, printed?.unwrap_or_default(), complaint))

@@ -153,7 +153,9 @@ impl Installer {
     pub fn store(&self) -> Result<(), Diagnostic> {
         let mut state = lock(&self.state);
         state.latest.clear();
-        state.directory.as_mut().map_or(Ok(()), Directory::save)?;
+        if let Some(directory) = &mut state.directory {
+            directory.save()?;
+        }
         state
             .packages
             .iter()
@@ -180,14 +182,21 @@ impl Installer {
             return Err(Diagnostic::error("module.limit", summary)
                 .with_help("split the code into several roots"));
         }
-        let opened = directory
-            .take()
-            .map_or_else(|| Directory::open(&self.location), Ok)?;
+        let opened = match directory.take() {
+            Some(opened) => opened,
+            None => Directory::open(&self.location)?,
+        };
         let directory = directory.insert(opened);
-        let kept = directory.own(call).filter(|_| {
-            !directory.is_outdated(call.key) && !call.callers().any(|key| renewed.contains(key))
-        });
-        renewed.extend(kept.is_none().then(|| call.key.to_owned()));
+        let needs_renewal =
+            directory.is_outdated(call.key) || call.callers().any(|key| renewed.contains(key));
+        let kept = if needs_renewal {
+            None
+        } else {
+            directory.own(call)
+        };
+        if kept.is_none() {
+            renewed.insert(call.key.to_owned());
+        }
         let mut choice = Choice {
             options: &self.options,
             call,
@@ -222,7 +231,8 @@ impl Installer {
 
     /// Tells the user where Terraform's choice is not the pin.
     fn announce(&self, call: &Call<'_>, chosen: &LockedTree, is_outdated: bool) {
-        let (options, key) = (&self.options, call.key);
+        let options = &self.options;
+        let key = call.key;
         if is_outdated {
             (options.progress)(&format!(
                 "Note: the pin of the module {key} is outdated. A saved plan can be applied, but a new one \
@@ -253,7 +263,8 @@ impl Installer {
         directory: &mut Directory,
         copied: &mut u64,
     ) -> Result<PathBuf, Diagnostic> {
-        let (pin, top) = (&files.pin, self.location.path().join(call.key));
+        let pin = &files.pin;
+        let top = self.location.path().join(call.key);
         let dir = call
             .locate(&self.location, pin, &files.listing)?
             .path
@@ -281,13 +292,12 @@ impl Installer {
             }
             Some(_) => *copied += self.copy(call, files, directory)?,
         }
-        let (source, version) = (
-            call.source.for_terraform(),
-            pin.version
-                .as_ref()
-                .map(LooseVersion::to_string)
-                .unwrap_or_default(),
-        );
+        let source = call.source.for_terraform();
+        let version = pin
+            .version
+            .as_ref()
+            .map(LooseVersion::to_string)
+            .unwrap_or_default();
         directory.set(Record {
             key: call.key.to_owned(),
             source,
@@ -348,10 +358,9 @@ impl Installer {
 impl Downloads for Installer {
     fn find(&self, request: &Request<'_>) -> Result<Download, Diagnostic> {
         let placed = |error| at_call(error, request);
-        let (call, state) = (
-            Call::parse(request).map_err(placed)?,
-            &mut *lock(&self.state),
-        );
+        let call = Call::parse(request).map_err(placed)?;
+        let mut guard = lock(&self.state);
+        let state = &mut *guard;
         let files = match (state.installed.get(call.key), &state.failure) {
             (Some(files), _) if call.fits(&files.pin) => files.clone(),
             (Some(_), _) => {

@@ -90,8 +90,10 @@ impl Listing {
         is_included: impl Fn(&str) -> bool,
         may_delete: impl Fn(&str) -> bool,
     ) -> Result<Self, String> {
-        let (mut entries, mut pending, mut count, mut size) =
-            (BTreeMap::new(), vec![String::new()], 0, 0);
+        let mut entries = BTreeMap::new();
+        let mut pending = vec![String::new()];
+        let mut count = 0;
+        let mut size = 0;
         while let Some(directory) = pending.pop() {
             for entry in
                 children(top, &directory).map_err(|error| unreadable(&directory, &error))?
@@ -108,14 +110,10 @@ impl Listing {
                 if is_git(name) || !(metadata.is_dir() || is_included(&path)) {
                     continue;
                 }
-                (count, size) = (
-                    count + 1,
-                    size + if metadata.is_file() {
-                        metadata.len()
-                    } else {
-                        0
-                    },
-                );
+                count += 1;
+                if metadata.is_file() {
+                    size += metadata.len();
+                }
                 check_size(count, size)?;
                 if metadata.is_dir() {
                     pending.push(path);
@@ -124,11 +122,12 @@ impl Listing {
                 }
             }
         }
-        let escaping = entries
+        let escaping: Vec<_> = entries
             .iter()
             .filter(|(path, entry)| entry.is_link && !stays_inside(top, path))
-            .map(|(path, _)| path.clone());
-        for link in Vec::from_iter(escaping) {
+            .map(|(path, _)| path.clone())
+            .collect();
+        for link in escaping {
             if !may_delete(&link) || fs::remove_file(top.join(&link)).is_err() {
                 return Err(about(&link, "is a link that leads out of the module"));
             }
@@ -141,17 +140,21 @@ impl Listing {
     /// pinned from Terraform's copy.
     pub fn with_pinned_hash(self, hash: ContentHash) -> Result<Self, ContentHash> {
         let found = self.hash;
-        let visible = |all: Self| {
-            Self::new(
-                all.entries
-                    .into_iter()
-                    .filter(|(path, _)| !is_hidden(path))
-                    .collect(),
-            )
-        };
-        Some(if found == hash { self } else { visible(self) })
-            .filter(|listing| listing.hash == hash)
-            .ok_or(found)
+        if found == hash {
+            return Ok(self);
+        }
+
+        let visible = Self::new(
+            self.entries
+                .into_iter()
+                .filter(|(path, _)| !is_hidden(path))
+                .collect(),
+        );
+        if visible.hash == hash {
+            Ok(visible)
+        } else {
+            Err(found)
+        }
     }
 
     pub fn has_pinned_hash(&self, hash: ContentHash) -> bool {
@@ -251,11 +254,9 @@ impl Listing {
                         child.metadata().map_err(|error| unreadable(path, &error))?,
                     );
                 } else if self.directories.contains(&path) {
-                    child
-                        .file_type()
-                        .ok()
-                        .filter(fs::FileType::is_dir)
-                        .ok_or_else(|| about(&path, "is no longer a directory"))?;
+                    if !child.file_type().is_ok_and(|kind| kind.is_dir()) {
+                        return Err(about(&path, "is no longer a directory"));
+                    }
                 } else if is_code(&path) {
                     return Err(about(&path, "has been added"));
                 }
@@ -270,7 +271,8 @@ impl Listing {
             .iter()
             .try_for_each(|directory| fs::create_dir_all(to.join(directory)))?;
         let copy = |(path, entry): (&String, &Entry)| {
-            let (from, to) = (from.join(path), to.join(path));
+            let from = from.join(path);
+            let to = to.join(path);
             let copied = if entry.is_link {
                 from.read_link()
                     .and_then(|target| symlink(target, to))
@@ -298,7 +300,8 @@ impl Listing {
                 printable(format!("{:?}", pattern.trim_matches('/')))
             )
         };
-        let (mut path, mut is_behind_link) = (String::new(), false);
+        let mut path = String::new();
+        let mut is_behind_link = false;
         for name in pattern.split('/').filter(|name| !name.is_empty()) {
             let is_pattern =
                 name.contains(['*', '?', '[']) && !self.directories.contains(&join(&path, name));
@@ -322,10 +325,11 @@ impl Listing {
             let (above, name) = path.rsplit_once('/').unwrap_or(("", path));
             !path.is_empty() && above == parent && matches_name(pattern, name) == Ok(true)
         });
-        children
-            .next()
-            .filter(|_| children.next().is_none())
-            .cloned()
+        let first = children.next()?;
+        if children.next().is_some() {
+            return None;
+        }
+        Some(first.clone())
     }
 }
 
@@ -416,7 +420,8 @@ fn read_entry(top: &Path, path: &str, metadata: &Metadata) -> Result<Entry, Stri
 /// Whether a link never leaves `top` on the way to its target, which need not exist. So it means
 /// the same wherever `top` is.
 fn stays_inside(top: &Path, link: &str) -> bool {
-    let (mut current, mut links) = (PathBuf::new(), 0);
+    let mut current = PathBuf::new();
+    let mut links = 0;
     let mut pending: Vec<String> = link.rsplit('/').map(str::to_owned).collect();
     while let Some(name) = pending.pop() {
         match (name.as_str(), top.join(&current).join(&name).read_link()) {

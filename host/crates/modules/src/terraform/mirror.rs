@@ -30,14 +30,15 @@ pub(super) struct Mirrored {
 impl Mirrored {
     /// Returns `None` for a module that is called by a path, and for one that is gone.
     pub fn of(modules: &Path, record: &Record) -> Option<Self> {
-        let source = Source::parse(&record.source)
-            .ok()
-            .filter(|_| is_valid_key(&record.key))?;
-        let version = Some(&record.version)
-            .filter(|version| !version.is_empty())
-            .map(|version| version.parse())
-            .transpose()
-            .ok()?;
+        if !is_valid_key(&record.key) {
+            return None;
+        }
+        let source = Source::parse(&record.source).ok()?;
+        let version = if record.version.is_empty() {
+            None
+        } else {
+            Some(record.version.parse().ok()?)
+        };
         let components: Vec<_> = record.dir.split(['/', '\\']).collect();
         let parent = modules.file_name()?.to_str()?;
         let start = components
@@ -47,10 +48,8 @@ impl Mirrored {
         let end = components
             .len()
             .checked_sub(source.subdirectory.split_terminator('/').count())?;
-        let (top, directory) = (
-            modules.join(&record.key),
-            components.get(start..end)?.join("/"),
-        );
+        let top = modules.join(&record.key);
+        let directory = components.get(start..end)?.join("/");
         top.is_dir().then_some(Self {
             top,
             source,
@@ -104,10 +103,12 @@ impl Mirrored {
     /// Lists its files. With an environment to run Git in, the files that an apply has added to a
     /// checkout are left out.
     pub fn read(&self, git: Option<&Environment>) -> Result<Fetched, String> {
-        let checkout = git
-            .filter(|_| self.top.join(".git/index").is_file())
-            .map(|environment| Checkout::read(&self.top, environment))
-            .transpose()?;
+        let checkout = match git {
+            Some(environment) if self.top.join(".git/index").is_file() => {
+                Some(Checkout::read(&self.top, environment)?)
+            }
+            _ => None,
+        };
         let listing = Listing::read(&self.top, |path| {
             checkout
                 .as_ref()

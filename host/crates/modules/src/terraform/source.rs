@@ -318,10 +318,8 @@ fn of_url(text: &str) -> Result<Package, String> {
     if !matches!(url.scheme(), "http" | "https" | "file") {
         return Ok(Package::Unsupported(format!("{}:// sources", url.scheme())));
     }
-    let (format, checksum) = (
-        take_parameter(&mut url, "archive"),
-        take_parameter(&mut url, "checksum"),
-    );
+    let format = take_parameter(&mut url, "archive");
+    let checksum = take_parameter(&mut url, "checksum");
     let Some(extension) = format
         .as_deref()
         .or_else(|| Format::extension_of(url.path()))

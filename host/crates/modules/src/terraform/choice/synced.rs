@@ -1,7 +1,8 @@
-//! The choice in a synced root, where another version than a colleague's would destroy what they have created.
+//! Chooses modules in a synced root, where using another version than a colleague does would
+//! destroy what they have created.
 //!
-//! Terraform has no lock for modules. It keeps the copy that a checkout has, and otherwise takes the newest that
-//! fits. So here a pin only proves that an exact version still has the same files.
+//! Terraform has no lock for modules. It keeps the copy that a checkout has, and otherwise takes
+//! the newest that fits. So here a pin only proves that an exact version still has the same files.
 //!
 //! `init --check` keeps the pins, and marks the outdated ones in `modules.json`.
 
@@ -72,7 +73,8 @@ impl<'c> Choice<'c> {
 
     /// A pin of this version, preferably the call's own.
     fn pin_of(&self, version: Option<&LooseVersion>) -> Option<&'c LockedTree> {
-        let (call, pins) = (self.call, &self.options.pins);
+        let call = self.call;
+        let pins = &self.options.pins;
         let mut pins = call.pin_in(pins).into_iter().chain(pins);
         pins.find(|pin| call.fits(pin) && pin.version.as_ref() == version)
     }
