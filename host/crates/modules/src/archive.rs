@@ -30,6 +30,8 @@ pub(crate) struct Archive {
 }
 
 impl Archive {
+    /// Checks the names and declared sizes in a zip archive, without decompressing anything.
+    /// Refuses links, duplicate names, and an archive without a module file.
     pub(crate) fn open(bytes: Vec<u8>) -> Result<Self, String> {
         let bytes: Arc<[u8]> = bytes.into();
         let mut zip = ZipArchive::new(Cursor::new(Arc::clone(&bytes))).map_err(printable)?;
@@ -122,6 +124,8 @@ struct Listing {
 }
 
 impl Listing {
+    /// Checks an entry's name and declared size, and records the entry and its parent directories.
+    /// A name that ends in `/` is a directory.
     fn add(&mut self, name: &str, size: u64) -> Result<(), String> {
         let (path, is_directory) = name
             .strip_suffix('/')
@@ -131,6 +135,7 @@ impl Listing {
         path.match_indices('/')
             .filter_map(|(at, _)| path.get(..at))
             .try_for_each(|parent| self.reserve(parent, true))?;
+
         self.size = self.size.saturating_add(size);
         if !is_directory {
             self.files.insert(path.into());
@@ -150,6 +155,8 @@ impl Listing {
         }
     }
 
+    /// Records a path. Fails if another differs from it only in case, or if the path was recorded
+    /// before and is not a directory both times.
     fn reserve(&mut self, path: &str, is_directory: bool) -> Result<(), String> {
         match self
             .folded
@@ -166,6 +173,8 @@ impl Listing {
     }
 }
 
+/// Checks that a path stays inside the module, is valid on every system, and is not reserved. The
+/// error completes a sentence about the path.
 fn check_name(path: &str, is_directory: bool) -> Result<(), &'static str> {
     let is_allowed =
         |c: char| c.is_alphabetic() || c.is_ascii_digit() || "/!#$%&()+,-.=@[]^_{}~ ".contains(c);

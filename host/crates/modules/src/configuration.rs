@@ -78,6 +78,7 @@ pub fn configuration_file(environment: &Environment) -> Option<PathBuf> {
 }
 
 impl Configuration {
+    /// Reads and checks `CUE_REGISTRY` in any of its forms: `file:`, `inline:`, or a plain list.
     pub(crate) fn read(environment: &Environment) -> Result<Self, Diagnostic> {
         let value = environment.text(VARIABLE).unwrap_or_default();
         let read = match (
@@ -104,6 +105,7 @@ impl Configuration {
         serde_json::from_value(evaluate(text)?).map_err(|error| error.to_string())
     }
 
+    /// Parses a comma-separated list of `PREFIX=REGISTRY`, in which one entry may omit the prefix.
     fn of_list(text: &str) -> Result<Self, String> {
         let mut configuration = Self::default();
         if text.is_empty() {
@@ -137,6 +139,7 @@ impl Configuration {
         self.module_registries
             .keys()
             .try_for_each(|prefix| ModuleId::check_path(prefix))?;
+
         let mut schemes = BTreeMap::new();
         for route in self
             .module_registries
@@ -151,6 +154,7 @@ impl Configuration {
             else {
                 continue;
             };
+
             if schemes
                 .insert(host, scheme)
                 .is_some_and(|other| other != scheme)
@@ -318,6 +322,7 @@ fn evaluate(text: &str) -> Result<serde_json::Value, String> {
             .map(|(_, position)| format!("line {}: ", position.line));
         return Err(format!("{}{}", line.unwrap_or_default(), error.summary));
     }
+
     let mut session = Session::new(Arc::new(program), Limits::default());
     let root = session.root();
     session.want(root, Want::Final);

@@ -24,6 +24,7 @@ pub(crate) struct Contents {
 }
 
 impl Contents {
+    /// Reads the files to publish from a module's directory. Fails if any may contain a secret.
     pub(crate) fn read(
         directory: &Path,
         source: Source,
@@ -42,6 +43,8 @@ impl Contents {
             .map(|name| (name.clone(), directory.join(name)))
             .collect();
         paths.retain(|name, path| is_regular(path) && !is_left_out(directory, name));
+
+        // A module without a licence of its own gets the one at the top of its repository.
         if source == Source::Git && !paths.contains_key(Path::new(LICENSE)) {
             paths.extend(
                 git.committed_files(":/LICENSE")?
@@ -50,12 +53,14 @@ impl Contents {
                     .filter(|(_, path)| is_regular(path)),
             );
         }
+
         let files = read_all(paths)?;
         secrets::check(&files, source)?;
         Ok(Self { files, annotations })
     }
 }
 
+/// Reads files, given as a map from each name in the module to its path on disk.
 fn read_all(paths: BTreeMap<PathBuf, PathBuf>) -> Result<BTreeMap<String, Vec<u8>>, Diagnostic> {
     let mut files = BTreeMap::new();
     let mut size = 0;
@@ -91,6 +96,7 @@ fn is_left_out(top: &Path, name: &Path) -> bool {
         || name.ancestors().any(is_module)
 }
 
+/// Lists the files below `top` by relative path, without entering directories that are left out.
 fn files_below(top: &Path) -> Result<Vec<PathBuf>, Diagnostic> {
     let mut files = Vec::new();
     let mut directories = vec![PathBuf::new()];
@@ -135,6 +141,7 @@ impl Git<'_> {
             .collect())
     }
 
+    /// The manifest annotations that record the current commit and its time.
     fn annotations(&self) -> Result<BTreeMap<String, String>, Diagnostic> {
         let line = self.run(&[
             "-c",

@@ -44,8 +44,9 @@ impl std::str::FromStr for Source {
     }
 }
 
-/// Makes a directory a module. Its files must keep their meaning, so the default language version
-/// is newer than that of code without a module only inside a module that is.
+/// Makes a directory a module by creating its module file. Without `language`, it gets the version
+/// that already applies to its files, or the default if that is newer, so that the files keep their
+/// meaning.
 pub fn create(
     directory: &Path,
     id: &ModuleId,
@@ -90,7 +91,8 @@ pub fn write_dependencies(directory: &Path, dependencies: &Dependencies) -> Resu
     pravo_files::replace(&path, text.as_bytes()).map_err(|error| file_error("write", &path, &error))
 }
 
-/// Returns `None` unless the result reads back as these dependencies.
+/// Replaces the `deps` in the text of a module file, and formats the result. Returns `None` unless
+/// the result reads back as `dependencies`.
 fn with_dependencies(text: &str, dependencies: &Dependencies) -> Option<String> {
     let mut edited = String::new();
     let mut rest = 0;
@@ -99,6 +101,8 @@ fn with_dependencies(text: &str, dependencies: &Dependencies) -> Option<String> 
     } else {
         Some(deps_field(dependencies))
     };
+
+    // The new field replaces the first `deps`, and any further ones are removed.
     for (_, span) in ModuleFile::of(&parse(text)?)
         .ok()?
         .fields
@@ -116,6 +120,7 @@ fn with_dependencies(text: &str, dependencies: &Dependencies) -> Option<String> 
     if let Some(field) = field {
         edited = format!("{}\n{field}\n", edited.trim_end());
     }
+
     let formatted = format_file(&parse(&edited)?, &edited, Format::default());
     (ModuleFile::of(&parse(&formatted)?).ok()?.dependencies == *dependencies).then_some(formatted)
 }

@@ -97,6 +97,8 @@ impl Fetcher {
         }))
     }
 
+    /// The archive of a release. A pinned archive is taken from memory or the cache if possible,
+    /// unless tags are being checked. Anything else is downloaded.
     fn get(&self, release: &Release, pin: Option<ContentHash>) -> Result<Arc<Archive>, Diagnostic> {
         let known = match pin {
             Some(pin) if !self.checks_tags => lock(&self.archives)
@@ -113,6 +115,8 @@ impl Fetcher {
         Ok(archive)
     }
 
+    /// Downloads a release. Fails without downloading its archive if the tag has moved away from
+    /// `pin`.
     fn download(&self, release: &Release, pin: Option<ContentHash>) -> Result<Archive, Diagnostic> {
         let registries = self.registries();
         let tag = registries.tag(release)?;
@@ -137,6 +141,7 @@ impl Fetcher {
         tag.download(&layers)
     }
 
+    /// Fails if downloading `next` would exceed the limit on the number or total size of modules.
     fn check_room(&self, next: &Layers) -> Result<(), Diagnostic> {
         let archives = lock(&self.archives);
         let bytes: u64 = archives
@@ -180,6 +185,7 @@ impl fmt::Debug for Fetcher {
     }
 }
 
+/// The error for a tag whose archive is not the pinned one.
 fn moved(release: &Release, tag: &Tag<'_>, layers: &Layers, pin: ContentHash) -> Diagnostic {
     let detail = format!(
         "{} has the archive {}\npravo.lock has {pin}",

@@ -22,6 +22,7 @@ pub fn get(
         .iter()
         .map(|query| resolve(fetcher, &dependencies, query))
         .collect::<Result<_, _>>()?;
+
     for release in &wanted {
         if Some(release.id()) == main {
             return Err(Diagnostic::error(
@@ -37,6 +38,8 @@ pub fn get(
             }
         }
     }
+
+    // Raising one version may bring in higher requirements, so repeat until nothing changes.
     loop {
         reader.set_dependencies(dependencies.clone());
         let listed = reader.listed_releases()?;
@@ -49,6 +52,7 @@ pub fn get(
             break;
         }
     }
+
     match wanted.iter().find(|one| {
         wanted
             .iter()
@@ -82,6 +86,8 @@ fn check_allows(reader: &mut Reader, release: &Release, wanted: &[Release]) -> R
     Ok(())
 }
 
+/// The release that a query asks for: its exact version, or else the newest that starts with the
+/// given numbers. A query without a version stays on the default major version, if there is one.
 fn resolve(
     fetcher: &Fetcher,
     dependencies: &Dependencies,

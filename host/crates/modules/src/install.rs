@@ -13,7 +13,8 @@ use crate::Errors;
 pub struct Pins(BTreeMap<Release, ContentHash>);
 
 impl Pins {
-    /// An entry with a malformed name or version pins nothing, since no dependency can match it.
+    /// The pins in a lock file. An entry with a malformed name or version pins nothing, since no
+    /// dependency can match it.
     pub fn of(lock: &LockFile) -> Self {
         let release = |name: &str, version| {
             Some(
@@ -80,6 +81,7 @@ pub fn install(reader: &mut Reader, previous: &Pins) -> Result<Vec<Diagnostic>, 
             })
             .collect());
     }
+
     let all = reader.all_dependencies()?;
     let listed = reader.dependencies()?;
     let mut warnings = Vec::new();
@@ -88,6 +90,7 @@ pub fn install(reader: &mut Reader, previous: &Pins) -> Result<Vec<Diagnostic>, 
     }) {
         reader.requirements_of(release)?;
     }
+
     for release in reader.listed_releases()? {
         for required in reader.requirements_of(&release)? {
             let dependency = listed

@@ -102,6 +102,8 @@ impl ModuleStore for Installed {
     }
 }
 
+/// The nearest directory at or above `directory` that has a lock file. The search stops at the top
+/// of the CUE module.
 fn locked_root(directory: &Path) -> Option<&Path> {
     let has_lock = |directory: &&Path| directory.join(lock::FILE).exists();
     directory

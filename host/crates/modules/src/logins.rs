@@ -73,6 +73,7 @@ pub(crate) fn token(
         );
         Diagnostic::error(codes::MODULE_LOGIN, summary).with_help(format!("run cue login {host}"))
     };
+
     let text = match pravo_files::read_text(&path, MAX_BYTES) {
         Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
             return Ok(None);
@@ -82,6 +83,7 @@ pub(crate) fn token(
     // serde's messages may quote a token.
     let mut document: Value = serde_json::from_str(&text)
         .map_err(|error| failed(format!("line {} is not valid JSON", error.line())))?;
+
     let Some(entry) = document
         .get_mut("registries")
         .and_then(|registries| registries.get_mut(host))
@@ -93,6 +95,7 @@ pub(crate) fn token(
     if !login.has_expired() {
         return Ok(Some(login.access_token));
     }
+
     let login = login
         .renew(host, scheme, environment)
         .map_err(|problem| failed(format!("it has expired, and {problem}")))?;
@@ -112,6 +115,8 @@ impl Login {
         expiry.is_some_and(|expiry| expiry.year() > 1 && expiry < Utc::now() + MARGIN)
     }
 
+    /// Exchanges the refresh token for a new login at the registry. The error completes the
+    /// sentence "it has expired, and …".
     fn renew(self, host: &str, scheme: Scheme, environment: &Environment) -> Result<Self, String> {
         let token = self.refresh_token.ok_or("has no refresh token")?;
         let scheme = if scheme == Scheme::Http {
@@ -135,6 +140,7 @@ impl Login {
                 reply.status
             )
         })?;
+
         let new: Self =
             serde_json::from_slice(&body).map_err(|_| "the registry's answer has no new token")?;
         let expiry = new

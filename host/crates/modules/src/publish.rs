@@ -49,6 +49,7 @@ impl Publication {
         let release = release(&file, version)?;
         let source = source(&file)?;
         check_fields(&file)?;
+
         if tidy(reader, fetcher)? != file.dependencies {
             let has_local = directory.join(LOCAL_MODULE_FILE).exists();
             let help = if has_local {
@@ -60,8 +61,11 @@ impl Publication {
                 .with_help(help)
                 .into());
         }
+
         let Contents { files, annotations } = Contents::read(directory, source, environment)?;
         let archive = Archive::pack(&files).map_err(refusal)?;
+
+        // A published version must never change, but publishing the same archive again is harmless.
         let registries = fetcher.registries();
         let tag = registries.tag(&release)?.for_push();
         let published = tag.layers()?.map(|layers| layers.archive.digest);
@@ -74,6 +78,7 @@ impl Publication {
             .with_help(help)
             .into());
         }
+
         Ok(Self {
             reference: tag.reference(),
             is_published: published.is_some(),
@@ -96,6 +101,7 @@ impl Publication {
     }
 }
 
+/// The release to publish. Fails unless `version` has the module's major version.
 fn release(file: &ModuleFile, version: &str) -> Result<Release, Diagnostic> {
     let id = file.id().map_err(refusal)?;
     let release = id.at(Release::parse_version(version).map_err(refusal)?);
@@ -110,6 +116,7 @@ fn release(file: &ModuleFile, version: &str) -> Result<Release, Diagnostic> {
     Err(refusal(format!("{version} is not a version of {id}")).with_help(help))
 }
 
+/// Which files to publish, as the module file's `source` says.
 fn source(file: &ModuleFile) -> Result<Source, Diagnostic> {
     let is_old = file
         .language
@@ -130,6 +137,7 @@ fn source(file: &ModuleFile) -> Result<Source, Diagnostic> {
     }
 }
 
+/// Refuses a module file that has an unknown field, or that replaces a dependency.
 fn check_fields(file: &ModuleFile) -> Result<(), Diagnostic> {
     if let Some((name, at)) = file
         .fields

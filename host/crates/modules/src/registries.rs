@@ -96,8 +96,8 @@ impl Registries {
         host(one) == host(other)
     }
 
-    /// All versions of a module. Some registries call a repository that does not exist forbidden,
-    /// or reject its name.
+    /// All versions of a module. A refusal of the listing as forbidden or malformed counts as no
+    /// versions, because some registries answer like that for a repository that does not exist.
     pub(crate) fn versions(&self, path: &str) -> Result<Vec<Version>, Diagnostic> {
         let Some((repository, prefix)) = self.open(path)? else {
             return Ok(Vec::new());
@@ -182,6 +182,7 @@ impl Tag<'_> {
         }
     }
 
+    /// Downloads the archive and checks all of its files.
     pub(crate) fn download(&self, layers: &Layers) -> Result<Archive, Diagnostic> {
         let bytes = self
             .repository
@@ -199,6 +200,8 @@ impl Tag<'_> {
         Ok(archive)
     }
 
+    /// Pushes the archive, a copy of its module file, and finally the manifest that creates the
+    /// tag.
     pub(crate) fn upload(
         &self,
         archive: &Archive,
@@ -238,6 +241,8 @@ impl Tag<'_> {
     }
 }
 
+/// The error for a failed request to a registry, with advice for the usual causes. `action`
+/// completes the sentence "cannot …".
 fn failed(action: &str, error: &oci::Error) -> Diagnostic {
     let (code, help) = match error {
         oci::Error::Corrupt { .. } => (codes::MODULE_TAMPERED, error.help()),

@@ -37,6 +37,7 @@ pub(crate) fn check(files: &BTreeMap<String, Vec<u8>>, source: Source) -> Result
     Err(error.with_detail(lines.join("\n")).with_help(help))
 }
 
+/// Describes the kind of secret that a file may hold, or returns `None` if it looks harmless.
 fn kind(path: &str, bytes: &[u8]) -> Option<&'static str> {
     let name = path.rsplit('/').next().unwrap_or(path).to_ascii_lowercase();
     let extensions: Vec<&str> = name.split('.').skip(1).collect();
@@ -67,6 +68,7 @@ fn text(bytes: &[u8]) -> String {
         .collect()
 }
 
+/// Whether a file is one of pravo's state databases, plans, backups or similar files.
 fn is_own_format(bytes: &[u8]) -> bool {
     let has_format = |kind: &&str| {
         matches!(
@@ -102,8 +104,8 @@ fn is_state_in_json(text: &str) -> bool {
         .any(|names| names.iter().all(|name| fields.contains_key(*name)))
 }
 
-/// A key's header only counts if data follows it, because a schema or a manual may mention the
-/// header.
+/// Whether a text has the header of a private key followed by key data. A header alone does not
+/// count, because a schema or a manual may mention it.
 fn has_private_key(text: &str) -> bool {
     let is_data = |word: &str| word.len() >= 40;
     let is_followed_by_data = |(at, header): (usize, &str)| {

@@ -34,6 +34,7 @@ pub fn tidy(reader: &mut Reader, fetcher: &Fetcher) -> Result<Dependencies, Erro
                 )?;
             }
         }
+
         if dependencies == before {
             let errors: Vec<_> = survey
                 .missing
@@ -139,6 +140,7 @@ fn add_module_of(
         if is_elsewhere || dependencies.keys().chain(&main).any(is_named) {
             continue;
         }
+
         let newest = match fetcher.newest(path, |version| {
             import.version.is_none() || import.major() == Some(version.major)
         }) {
@@ -157,6 +159,7 @@ fn add_module_of(
             found = Some(release);
         }
     }
+
     if let Some(release) = found {
         select(dependencies, &release).is_default = import.version.is_none();
     }
@@ -178,6 +181,8 @@ fn ambiguous(import: ImportPath<'_>, at: Span, one: &Release, other: &Release) -
         .with_help(help)
 }
 
+/// Drops the dependencies that no import uses, except for those that are replaced locally or that
+/// replace another.
 fn without_unused(
     mut dependencies: Dependencies,
     survey: &Survey,

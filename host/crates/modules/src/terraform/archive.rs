@@ -146,6 +146,7 @@ fn unzip(file: &File, target: &mut Target<'_>) -> io::Result<()> {
     Ok(())
 }
 
+/// Unpacks a tar archive, with or without gzip, and limits how much is read besides its files.
 fn untar(file: &File, target: &mut Target<'_>) -> io::Result<()> {
     let mut file = BufReader::new(file);
     let stream: Box<dyn Read> = if file.fill_buf()?.starts_with(&[0x1f, 0x8b]) {
@@ -196,6 +197,7 @@ impl<R: Read> Read for Limited<'_, R> {
     }
 }
 
+/// The directory that an archive is unpacked into, with running totals for the size limits.
 struct Target<'d> {
     directory: &'d Path,
     entries: usize,

@@ -23,6 +23,7 @@ pub(super) struct Call<'r> {
 }
 
 impl<'r> Call<'r> {
+    /// Validates a request's source, key and version constraint.
     pub fn parse(request: &Request<'r>) -> Result<Self, Diagnostic> {
         let key = request.key;
         let source = Source::parse(request.source)?;
@@ -129,6 +130,7 @@ pub(super) fn is_valid_key(key: &str) -> bool {
         && !key.contains(|c: char| c == '/' || c.is_control())
 }
 
+/// Parses a module's version constraint as Terraform reads it.
 fn constraint(text: &str) -> Result<Constraint, Diagnostic> {
     let invalid = |error| Diagnostic::error("module.version", printable(error));
     Constraint::parse_loose(text).map_err(invalid)?;

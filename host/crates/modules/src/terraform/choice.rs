@@ -42,6 +42,7 @@ pub(super) struct Files {
 /// What the sources without versions have now, by their names.
 pub(super) type Latest = BTreeMap<String, (TempDir, Fetched)>;
 
+/// Chooses the version and the files for one call.
 pub(super) struct Choice<'c> {
     pub options: &'c InstallOptions,
     pub call: &'c Call<'c>,
@@ -66,6 +67,7 @@ impl InstallOptions {
 }
 
 impl<'c> Choice<'c> {
+    /// Chooses the call's files, in the order of preference that the module's guide describes.
     pub fn make(&mut self) -> Result<Files, Diagnostic> {
         if self.options.upgrade {
             return match (self.newest(), self.of_terraform()) {
@@ -75,6 +77,7 @@ impl<'c> Choice<'c> {
                 (result, _) => result,
             };
         }
+
         let files = match self.pin() {
             Some(pin) => self.pinned(pin),
             None => match self.of_terraform() {
@@ -115,7 +118,8 @@ impl<'c> Choice<'c> {
         })
     }
 
-    /// Terraform's copies are no evidence in a pull request, which may have committed them.
+    /// Whether a copy that Terraform has installed may be pinned. Never in a pull request, which
+    /// may have committed the copy.
     fn may_adopt(&self, mirrored: &Mirrored) -> bool {
         mirrored.is_terraforms() && self.options.review.is_none()
     }
@@ -154,6 +158,8 @@ impl<'c> Choice<'c> {
         if let Some(files) = self.packages.iter().find(|files| files.pin.is_same(pin)) {
             return Ok(files.clone());
         }
+
+        // A pull request may have committed both a pin and files that match it.
         let may_reuse = self
             .options
             .review
@@ -175,6 +181,8 @@ impl<'c> Choice<'c> {
             })
     }
 
+    /// The files of `pin` from the first of `copies` that is intact. The list to check against is
+    /// the stored one, or else is read from a copy whose hash matches the pin.
     fn find(&self, pin: &LockedTree, copies: &[&Mirrored]) -> Option<Files> {
         let stored = Listing::load(&self.directory.location, pin.hash);
         let listing = stored.or_else(|| {
@@ -243,6 +251,7 @@ impl<'c> Choice<'c> {
         })
     }
 
+    /// The files of the newest acceptable version, downloaded unless another call already has them.
     fn newest(&mut self) -> Result<Files, Diagnostic> {
         if let Some(review) = &self.options.review {
             review.check_source(self.call)?;
@@ -255,6 +264,7 @@ impl<'c> Choice<'c> {
         }
     }
 
+    /// Downloads a version into a temporary directory, and checks it against `pin` if there is one.
     fn download(
         &mut self,
         version: Option<&LooseVersion>,
@@ -271,8 +281,9 @@ impl<'c> Choice<'c> {
         })
     }
 
-    /// A commit keeps the line endings that it was pinned with, on every machine and in an upgrade,
-    /// because other bytes could replace an object.
+    /// Downloads a version into a temporary directory. If a pinned commit has another hash than its
+    /// pin, tries the other line endings: the commit must keep the bytes that it was pinned with,
+    /// on every machine and in an upgrade, because other bytes could replace an object.
     fn fetch(
         &mut self,
         version: Option<&LooseVersion>,
@@ -283,6 +294,7 @@ impl<'c> Choice<'c> {
         if let Some(review) = review {
             review.check_source(call)?;
         }
+
         if !matches!(
             call.source.package,
             Package::Directory(_) | Package::Unsupported(_)
@@ -295,6 +307,7 @@ impl<'c> Choice<'c> {
                 call.source.name, call.key
             )));
         }
+
         let mut fetch_with = |line_endings| {
             let staging = self.directory.stage()?;
             let fetched = self.downloader.fetch(&Order {
@@ -308,6 +321,7 @@ impl<'c> Choice<'c> {
             Ok::<_, Diagnostic>((staging, fetched))
         };
         let (staging, fetched) = fetch_with(LineEndings::CONFIGURED)?;
+
         if let Some(commit) = &fetched.commit
             && let Some(pin) = pin.or_else(|| self.call.pin_in(&self.options.pins))
             && pin.commit.as_ref().is_none_or(|pinned| pinned == commit)
@@ -323,6 +337,7 @@ impl<'c> Choice<'c> {
         Ok((staging, fetched))
     }
 
+    /// Combines fetched files with the pin that describes them.
     fn files(
         &self,
         version: Option<&LooseVersion>,
@@ -406,6 +421,7 @@ fn matching(
              pravo.lock or run pravo init --upgrade",
         )
     };
+
     let listing = listing
         .with_pinned_hash(pin.hash)
         .map_err(|found| changed(&found, &pin.hash))?;

@@ -90,6 +90,7 @@ pub(super) struct Directory {
 }
 
 impl Directory {
+    /// Reads `modules.json`. A missing or empty file has no records.
     pub fn open(location: &Location) -> Result<Self, Diagnostic> {
         let path = location.path();
         let file = location.path().join(MANIFEST);
@@ -183,6 +184,7 @@ impl Directory {
         Ok(is_foreign.then(|| aside.join(key)))
     }
 
+    /// Stores the record of a call in memory, if it has changed. [`Self::save`] writes it.
     pub fn set(&mut self, record: Record) {
         if self.records.get(&record.key) != Some(&record) {
             self.forget(&record.key);

@@ -53,7 +53,8 @@ pub(super) struct Fetched {
     pub commit: Option<String>,
     /// The subdirectory that the registry names.
     pub directory: String,
-    /// Whether the download has shown that its source is meant to change, as a branch or a directory is.
+    /// Whether the download has shown that its source is meant to change, like a branch or a
+    /// directory.
     pub may_change: bool,
 }
 
@@ -100,6 +101,8 @@ impl Downloader {
             })
     }
 
+    /// Downloads the package of a call. For a module in a registry, first asks the registry where
+    /// that version is.
     pub fn fetch(&mut self, order: &Order<'_>) -> Result<Fetched, Diagnostic> {
         let (Package::Registry(address), Some(version)) =
             (&order.call.source.package, order.version)
@@ -135,6 +138,9 @@ impl Downloader {
         }
     }
 
+    /// Puts the files of `source` into the order's staging directory, and lists them. A local
+    /// directory is listed where it is. `redirections` counts the URLs that have been followed so
+    /// far.
     fn fetch_package(
         &mut self,
         order: &Order<'_>,
@@ -176,6 +182,7 @@ impl Downloader {
             }
             Package::Unsupported(kind) => return Err(unsupported(source, kind)),
         };
+
         Ok(Fetched {
             top: top.to_owned(),
             listing: Listing::of_download(top, &source.subdirectory).map_err(failed)?,
@@ -185,6 +192,8 @@ impl Downloader {
         })
     }
 
+    /// Checks a repository out into the staging directory. Returns the commit, and whether it came
+    /// from a branch.
     fn check_out(
         &self,
         order: &Order<'_>,
@@ -213,6 +222,7 @@ impl Downloader {
             })
     }
 
+    /// Opens a local archive, or downloads a remote one.
     fn open(&mut self, archive: &Archive, staging: &Path) -> Result<File, Diagnostic> {
         if archive.url.scheme() == "file"
             && let Ok(path) = archive.url.to_file_path()
@@ -232,7 +242,7 @@ impl Downloader {
     }
 }
 
-/// Parses a source that a server has sent.
+/// Parses a source that a server has sent, which must not name a path on this machine.
 fn foreign_source(text: &str, sender: &str) -> Result<Source, Diagnostic> {
     let source = Source::parse(text)
         .map_err(|error| error.with_detail(format!("It was sent by {}.", printable(sender))))?;
@@ -256,7 +266,7 @@ fn subdirectory(
         .map_err(|problem| failure(&order.call.source, &format!("its package {problem}")))
 }
 
-/// Further lines of `reason` become the detail.
+/// The error for a failed download. Lines of `reason` after the first become the detail.
 fn failure(source: &Source, reason: &str) -> Diagnostic {
     let (reason, detail) = reason.split_once('\n').unwrap_or((reason, ""));
     Diagnostic::error(

@@ -81,6 +81,8 @@ pub(super) struct Repository {
 }
 
 impl Repository {
+    /// Parses what follows `git::`. A valid source that only Terraform can download is
+    /// [`Package::Unsupported`].
     pub fn parse(text: &str) -> Result<Package, String> {
         let (url, query) = text.split_once('?').unwrap_or((text, ""));
         if let Some(helper) = remote_helper(url) {
@@ -164,6 +166,8 @@ fn remote_helper(url: &str) -> Option<&str> {
     .then_some(name)
 }
 
+/// Validates a repository's URL or `[USER@]HOST:PATH`, and returns it normalised. Refuses unknown
+/// transports, and users and hosts that could be taken for command-line options.
 fn checked_url(text: &str) -> Result<String, String> {
     if let Some((scheme, rest)) = text.split_once("://")
         && SSH_ALIASES.contains(&scheme)
@@ -177,6 +181,7 @@ fn checked_url(text: &str) -> Result<String, String> {
                 .chars()
                 .all(|c| c.is_alphanumeric() || "-._@".contains(c))
     };
+
     if !text.contains("://") {
         let is_like_scp = |(login, path): (&str, &str)| {
             !login.is_empty()
@@ -190,6 +195,7 @@ fn checked_url(text: &str) -> Result<String, String> {
             .then(|| text.to_owned())
             .ok_or_else(invalid);
     }
+
     let url = Url::parse(text).map_err(|error| format!("its URL is malformed: {error}"))?;
     match url.scheme() {
         "file" => Ok(url.into()),
@@ -295,6 +301,7 @@ impl Checkout {
         })
     }
 
+    /// Whether Git tracks a path, or a submodule that contains the path.
     pub fn tracks(&self, path: &str) -> bool {
         self.paths.contains(path)
             || path
@@ -352,8 +359,8 @@ impl<'g> Git<'g> {
         }
     }
 
-    /// Fills the empty directory, and returns the commit and whether it is on a branch. A branch stays
-    /// at the `pinned` commit, whereas a tag is always looked up.
+    /// Fills the empty directory, and returns the commit and whether it is on a branch. A branch
+    /// stays at the `pinned` commit, whereas a tag is always looked up.
     ///
     /// The submodules and large files of a commit can be on any host, so they are fetched only if
     /// it `is_reviewed`.
@@ -377,6 +384,7 @@ impl<'g> Git<'g> {
                 })?;
                 self.init_for(repository, format)?;
             }
+
             let commit = self.fetch(&object)?;
             let has_submodules = self.inspect(&commit)?;
             if has_submodules && !is_reviewed {
@@ -397,7 +405,8 @@ impl<'g> Git<'g> {
         check_out().map_err(|message| repository.redact(message))
     }
 
-    /// Unlike `--object-format`, the variable does no harm to an old Git.
+    /// Creates an empty repository. The format is given in a variable, because an old Git would
+    /// reject `--object-format`.
     fn init(&self, format: ObjectFormat) -> Result<(), String> {
         output(
             self.in_tree(&["init", "--quiet", "--template="])
@@ -422,7 +431,8 @@ impl<'g> Git<'g> {
             .unwrap_or(ObjectFormat::Sha1))
     }
 
-    /// The object that a reference stands for, and whether that is a branch.
+    /// The object that `reference` stands for, and whether the reference is a branch. A branch
+    /// resolves to the `pinned` commit if there is one.
     fn resolve(
         &self,
         reference: Option<&str>,
@@ -518,6 +528,7 @@ impl<'g> Git<'g> {
         Ok(has_submodules && declares_them)
     }
 
+    /// Checks out all submodules, using only network transports that the user also allows.
     fn update_submodules(&self) -> Result<(), String> {
         let is_allowed = |name: &&str| {
             self.environment
@@ -536,8 +547,8 @@ impl<'g> Git<'g> {
         output(command.env("GIT_ALLOW_PROTOCOL", transports.join(":"))).map(drop)
     }
 
-    /// Runs in pravo's working directory, which relative paths in variables such as
-    /// `GIT_SSH_COMMAND` start at.
+    /// Runs a Git command on the repository, and returns its output. It runs in pravo's working
+    /// directory, where relative paths in variables such as `GIT_SSH_COMMAND` start.
     fn run(&self, arguments: &[&str]) -> Result<String, String> {
         output(
             self.command()
@@ -552,6 +563,8 @@ impl<'g> Git<'g> {
         command
     }
 
+    /// A Git command with pravo's settings and file size limit, and without inherited variables
+    /// that would point it at another repository.
     fn command(&self) -> Command {
         let mut command = self.environment.command("/bin/sh");
         for variable in REPOSITORY_VARIABLES {
@@ -568,6 +581,7 @@ impl<'g> Git<'g> {
     }
 }
 
+/// Runs a Git command, and returns what it prints. The error includes the start of its stderr.
 fn output(command: &mut Command) -> Result<String, String> {
     let mut run = || -> io::Result<_> {
         let mut complaints = tempfile::tempfile()?;
@@ -588,6 +602,7 @@ fn output(command: &mut Command) -> Result<String, String> {
         complaints.take(MAX_COMPLAINT).read_to_end(&mut complaint)?;
         Ok((status, printed?.unwrap_or_default(), complaint))
     };
+
     match run() {
         Ok((status, printed, _)) if status.success() => {
             Ok(String::from_utf8_lossy(&printed).into_owned())

@@ -162,6 +162,8 @@ impl Installer {
             .try_for_each(|files| files.listing.store(&self.location))
     }
 
+    /// Chooses the files for a call, puts them in the call's directory, and records them in
+    /// `state`.
     fn install(&self, call: &Call<'_>, state: &mut State) -> Result<Files, Diagnostic> {
         let State {
             downloader,
@@ -182,11 +184,14 @@ impl Installer {
             return Err(Diagnostic::error("module.limit", summary)
                 .with_help("split the code into several roots"));
         }
+
         let opened = match directory.take() {
             Some(opened) => opened,
             None => Directory::open(&self.location)?,
         };
         let directory = directory.insert(opened);
+
+        // `kept` is the copy that Terraform would go on using.
         let needs_renewal =
             directory.is_outdated(call.key) || call.callers().any(|key| renewed.contains(key));
         let kept = if needs_renewal {
@@ -197,6 +202,7 @@ impl Installer {
         if kept.is_none() {
             renewed.insert(call.key.to_owned());
         }
+
         let mut choice = Choice {
             options: &self.options,
             call,
@@ -211,6 +217,7 @@ impl Installer {
             Selection::LikeTerraform => (choice.like_terraform(kept)?, false),
             Selection::Checked => choice.checked(kept)?,
         };
+
         let placing = Placing {
             replaces_terraforms: self.options.upgrade
                 || selection == Selection::LikeTerraform && kept.is_none(),
@@ -222,6 +229,7 @@ impl Installer {
             ..files
         };
         self.announce(call, &files.pin, is_outdated);
+
         if packages.iter().all(|known| known.pin != files.pin) {
             packages.push(files.clone());
         }
@@ -254,7 +262,9 @@ impl Installer {
         }
     }
 
-    /// Makes the call's directory have the files, and returns it.
+    /// Makes sure that the call's directory has `files`, and returns its path. A differing copy
+    /// that Terraform has installed is an error unless `placing` allows replacing it. Adds the
+    /// number of bytes written to `copied`.
     fn place(
         &self,
         call: &Call<'_>,
@@ -270,6 +280,7 @@ impl Installer {
             .path
             .display()
             .to_string();
+
         let own = directory.own(call);
         let is_terraforms = own.is_some_and(|own| own.is_terraforms());
         let difference = match own.filter(|own| own.is_for(pin)) {
@@ -284,6 +295,7 @@ impl Installer {
             }
             Some(_) => files.listing.verify(&top, &self.options.stamps).err(),
         };
+
         match difference {
             None if is_terraforms => return Ok(top),
             None => {}
@@ -292,6 +304,7 @@ impl Installer {
             }
             Some(_) => *copied += self.copy(call, files, directory)?,
         }
+
         let source = call.source.for_terraform();
         let version = pin
             .version
@@ -310,7 +323,8 @@ impl Installer {
         Ok(top)
     }
 
-    /// Returns the number of bytes.
+    /// Replaces the call's directory with a copy of `files`, or with a link for a local directory.
+    /// Returns the number of bytes copied.
     fn copy(
         &self,
         call: &Call<'_>,
@@ -389,7 +403,8 @@ impl fmt::Debug for Installer {
     }
 }
 
-/// Code from another machine must not name the files of this one.
+/// Refuses a local source if a downloaded module leads to the call, because code from another
+/// machine must not name the files of this one.
 fn check_caller(call: &Call<'_>, installed: &BTreeMap<String, Files>) -> Result<(), Diagnostic> {
     let mut callers = call.callers().filter_map(|key| installed.get(key));
     match callers.find(|caller| call.source.is_local() && !caller.is_local) {

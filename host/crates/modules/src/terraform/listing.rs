@@ -85,6 +85,9 @@ impl Listing {
         Self::read_with(top, |_| true, |link| is_elsewhere(link) && !is_code(link))
     }
 
+    /// Lists and hashes the files below `top` that `is_included` accepts, within the size limits. A
+    /// link that leads out of `top` is deleted if `may_delete` accepts it, and is otherwise an
+    /// error.
     fn read_with(
         top: &Path,
         is_included: impl Fn(&str) -> bool,
@@ -122,6 +125,7 @@ impl Listing {
                 }
             }
         }
+
         let escaping: Vec<_> = entries
             .iter()
             .filter(|(path, entry)| entry.is_link && !stays_inside(top, path))
@@ -136,8 +140,9 @@ impl Listing {
         Ok(Self::new(entries))
     }
 
-    /// This list if it has a hash, or else its visible files if they have. They may have been
-    /// pinned from Terraform's copy.
+    /// Returns this list if its hash is `hash`, or else the list without hidden files if that
+    /// matches, since the pin may come from Terraform's copy. The error is the hash of the whole
+    /// list.
     pub fn with_pinned_hash(self, hash: ContentHash) -> Result<Self, ContentHash> {
         let found = self.hash;
         if found == hash {
@@ -167,6 +172,7 @@ impl Listing {
             .or_else(|| Self::load_file(&cache_path(&location.root, hash), hash))
     }
 
+    /// Parses a stored list. Returns `None` unless the file has the hash `hash` and is well formed.
     fn load_file(path: &Path, hash: ContentHash) -> Option<Self> {
         let bytes = pravo_files::read_bytes(path, MAX_TEXT)
             .ok()
@@ -194,7 +200,8 @@ impl Listing {
         ))
     }
 
-    /// A later job may get only Terraform's data directory, and a checkout may keep only its cache.
+    /// Writes the list both to the root's cache and next to the modules, because a later job may
+    /// get only Terraform's data directory, and a checkout may keep only its cache.
     pub fn store(&self, location: &Location) -> Result<(), Diagnostic> {
         let cached = cache_path(&location.root, self.hash);
         if Self::load_file(&cached, self.hash).is_none() {
@@ -236,7 +243,8 @@ impl Listing {
         })
     }
 
-    /// The metadata of the entries that exist.
+    /// The metadata of the listed entries that exist below `top`. Fails if code has been added, or
+    /// if a directory has been replaced by something else.
     fn find(&self, top: &Path) -> Result<BTreeMap<&str, Metadata>, String> {
         let mut found = BTreeMap::new();
         for directory in &self.directories {
@@ -320,6 +328,7 @@ impl Listing {
         Ok(path)
     }
 
+    /// The subdirectory of `parent` that matches `pattern`, unless there are none or several.
     fn only_match(&self, parent: &str, pattern: &str) -> Option<String> {
         let mut children = self.directories.iter().filter(|path| {
             let (above, name) = path.rsplit_once('/').unwrap_or(("", path));
@@ -352,6 +361,7 @@ fn is_hidden(path: &str) -> bool {
     path.starts_with('.') || path.contains("/.")
 }
 
+/// Whether Terraform or OpenTofu would read a file as configuration.
 fn is_code(path: &str) -> bool {
     let path = path.to_ascii_lowercase();
     let is_ignored = path

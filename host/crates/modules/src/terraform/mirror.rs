@@ -28,7 +28,8 @@ pub(super) struct Mirrored {
 }
 
 impl Mirrored {
-    /// Returns `None` for a module that is called by a path, and for one that is gone.
+    /// The copy that a record describes. Returns `None` for a module that is called by a path, for
+    /// one that is gone, and for a malformed record.
     pub fn of(modules: &Path, record: &Record) -> Option<Self> {
         if !is_valid_key(&record.key) {
             return None;
@@ -39,6 +40,9 @@ impl Mirrored {
         } else {
             Some(record.version.parse().ok()?)
         };
+
+        // The recorded path is `…/modules/KEY/DIRECTORY/SUBDIRECTORY`. The source names the
+        // subdirectory, so what is in between is the directory that the registry has named.
         let components: Vec<_> = record.dir.split(['/', '\\']).collect();
         let parent = modules.file_name()?.to_str()?;
         let start = components
@@ -48,6 +52,7 @@ impl Mirrored {
         let end = components
             .len()
             .checked_sub(source.subdirectory.split_terminator('/').count())?;
+
         let top = modules.join(&record.key);
         let directory = components.get(start..end)?.join("/");
         top.is_dir().then_some(Self {
@@ -90,7 +95,8 @@ impl Mirrored {
         self.hash.is_none()
     }
 
-    /// Terraform leaves out hidden files when it copies a module for a second call.
+    /// Whether the top directory has hidden entries, which Terraform leaves out when it copies a
+    /// module for a second call.
     pub fn has_hidden_files(&self) -> bool {
         self.top
             .read_dir()

@@ -76,6 +76,7 @@ impl Source {
         Self::new(address, Package::Archive(archive), String::new())
     }
 
+    /// Parses a source that is not in a registry, and selects the way to download it.
     fn direct(package: &str, subdirectory: &str) -> Result<Self, String> {
         let (kind, rest) = split_kind(package);
         let Expanded {
@@ -94,7 +95,8 @@ impl Source {
         Ok(Self::new(address, package, subdirectory))
     }
 
-    /// The name has no login, and only a hash of a query, which may be secret too.
+    /// Creates a source and derives its name, which has no login, and only a hash of the query,
+    /// because that may be secret too.
     fn new(address: String, package: Package, subdirectory: String) -> Self {
         let with_query = |name: String, query: &str| match query {
             "" => name,
@@ -212,6 +214,7 @@ fn split_kind(text: &str) -> (Option<&str>, &str) {
     split.map_or((None, text), |(kind, rest)| (Some(kind), rest))
 }
 
+/// Resolves `.` and `..` in a subdirectory. Fails if the path leads out of the package.
 fn normalise(subdirectory: &str) -> Result<String, String> {
     let mut components = Vec::new();
     for component in subdirectory.split('/') {
@@ -235,6 +238,8 @@ struct Expanded<'t> {
     subdirectory: &'t str,
 }
 
+/// Expands Terraform's shorthands for GitHub, Bitbucket, buckets, absolute paths and
+/// `git@HOST:PATH` into a URL. `kind` is the explicit `KIND::` prefix, if any.
 fn expand<'t>(kind: Option<&'t str>, text: &'t str) -> Result<Expanded<'t>, String> {
     let (path, query) = split_query(text);
     let of_git = |url, subdirectory| {
@@ -244,6 +249,7 @@ fn expand<'t>(kind: Option<&'t str>, text: &'t str) -> Result<Expanded<'t>, Stri
             subdirectory,
         })
     };
+
     if let [
         host @ ("github.com" | "bitbucket.org"),
         owner,
@@ -259,6 +265,7 @@ fn expand<'t>(kind: Option<&'t str>, text: &'t str) -> Result<Expanded<'t>, Stri
             rest.first().copied().unwrap_or_default(),
         );
     }
+
     if let Some((service, url)) = in_bucket(text)
         && kind.is_none_or(|kind| kind == service)
     {
@@ -268,6 +275,7 @@ fn expand<'t>(kind: Option<&'t str>, text: &'t str) -> Result<Expanded<'t>, Stri
             subdirectory: "",
         });
     }
+
     let url = match path.split_once(':') {
         _ if path.starts_with('/') => format!("file://{text}"),
         Some((_, rest)) if rest.starts_with("//") => text.to_owned(),
@@ -313,11 +321,13 @@ fn in_bucket(text: &str) -> Option<(&'static str, String)> {
     Some(("s3", format!("https://{location}/{path}")))
 }
 
+/// Classifies a URL as an archive, a local directory, or a redirection to the real source.
 fn of_url(text: &str) -> Result<Package, String> {
     let mut url = Url::parse(text).map_err(|error| format!("its URL is malformed: {error}"))?;
     if !matches!(url.scheme(), "http" | "https" | "file") {
         return Ok(Package::Unsupported(format!("{}:// sources", url.scheme())));
     }
+
     let format = take_parameter(&mut url, "archive");
     let checksum = take_parameter(&mut url, "checksum");
     let Some(extension) = format
@@ -334,6 +344,7 @@ fn of_url(text: &str) -> Result<Package, String> {
             _ => Ok(Package::Redirection(url)),
         };
     };
+
     Ok(match Format::named(extension) {
         _ if checksum
             .as_ref()

@@ -89,6 +89,8 @@ impl Verifier {
             .map_err(Clone::clone)
     }
 
+    /// Checks that a call is pinned and that its installed files match the pin, and then locates
+    /// the module in them.
     fn verify(&self, call: &Call<'_>) -> Result<Download, Diagnostic> {
         let needs_init = |problem: &str| {
             Diagnostic::error(
@@ -106,6 +108,7 @@ impl Verifier {
                     .with_detail(format!("It is pinned to {}.", pin.name())),
             );
         }
+
         let directory = self
             .directories()?
             .iter()
@@ -117,6 +120,7 @@ impl Verifier {
         let (Directory { location, .. }, listing) = directory
             .zip(listing)
             .ok_or_else(|| needs_init("is not installed as pravo.lock pins it"))?;
+
         listing
             .verify(&location.path().join(call.key), &self.stamps)
             .map_err(|difference| {

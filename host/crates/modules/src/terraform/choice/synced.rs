@@ -25,7 +25,8 @@ impl<'c> Choice<'c> {
         }
     }
 
-    /// The pinned files, and whether they are outdated. They count as such if the source cannot tell.
+    /// The pinned files, and whether Terraform would use others. The pin also counts as outdated if
+    /// the source cannot be reached to check.
     pub fn checked(&mut self, kept: Option<&Mirrored>) -> Result<(Files, bool), Diagnostic> {
         let is_current = match self.pin() {
             None => return Ok((self.like_terraform(kept)?, false)),
@@ -42,6 +43,8 @@ impl<'c> Choice<'c> {
         Ok((self.make()?, !is_current))
     }
 
+    /// The files of a copy that Terraform would keep. A pin of the same version takes precedence,
+    /// unless the source is meant to change, like a branch, and the copy differs from the pin.
     fn keep(&mut self, copy: &Mirrored) -> Result<Files, Diagnostic> {
         if let Some(pin) = self.pin_of(copy.version.as_ref()) {
             let is_pinned =
