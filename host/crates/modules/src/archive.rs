@@ -38,7 +38,7 @@ impl Archive {
         if zip.has_duplicate_names() {
             return Err("it has two files with the same name".to_owned());
         }
-        let mut listing = Listing::default();
+        let mut listing = CheckedEntries::default();
         for index in 0..zip.len() {
             let entry = zip.by_index_raw(index).map_err(printable)?;
             let name = entry.name().map_err(printable)?;
@@ -115,7 +115,7 @@ impl std::fmt::Debug for Archive {
 
 /// The entries that have been checked so far.
 #[derive(Default)]
-struct Listing {
+struct CheckedEntries {
     files: BTreeSet<PathBuf>,
     /// Each file and directory by its name in lower case, with its real name and whether it is a
     /// directory.
@@ -123,7 +123,7 @@ struct Listing {
     size: u64,
 }
 
-impl Listing {
+impl CheckedEntries {
     /// Checks an entry's name and declared size, and records the entry and its parent directories.
     /// A name that ends in `/` is a directory.
     fn add(&mut self, name: &str, size: u64) -> Result<(), String> {

@@ -17,13 +17,13 @@ use crate::{Source, file_error, secrets};
 /// The names that are left out at any depth.
 const PRIVATE: [&str; 5] = [".git", ".hg", ".svn", ".bzr", cache::DIRECTORY];
 
-pub(crate) struct Contents {
+pub(crate) struct ModuleContents {
     pub(crate) files: BTreeMap<String, Vec<u8>>,
     /// The commit, as `cue` records it in a manifest.
     pub(crate) annotations: BTreeMap<String, String>,
 }
 
-impl Contents {
+impl ModuleContents {
     /// Reads the files to publish from a module's directory. Fails if any may contain a secret.
     pub(crate) fn read(
         directory: &Path,

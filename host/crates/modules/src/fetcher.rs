@@ -13,7 +13,7 @@ use semver::Version;
 
 use crate::archive::Archive;
 use crate::installed::{cache_path, cached};
-use crate::registries::{Layers, Tag};
+use crate::registries::{Layers, ReleaseTag};
 use crate::{Installed, Pins, Registries, lock};
 
 const MAX_MODULES: usize = 1000;
@@ -186,7 +186,7 @@ impl fmt::Debug for Fetcher {
 }
 
 /// The error for a tag whose archive is not the pinned one.
-fn moved(release: &Release, tag: &Tag<'_>, layers: &Layers, pin: ContentHash) -> Diagnostic {
+fn moved(release: &Release, tag: &ReleaseTag<'_>, layers: &Layers, pin: ContentHash) -> Diagnostic {
     let detail = format!(
         "{} has the archive {}\npravo.lock has {pin}",
         tag.reference(),

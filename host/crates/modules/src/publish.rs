@@ -9,7 +9,7 @@ use pravo_files::Environment;
 use pravo_specification::load::{MODULE_FILE, ModuleArchive as _, ModuleFile, Reader, Release};
 
 use crate::archive::{Archive, LOCAL_MODULE_FILE};
-use crate::contents::Contents;
+use crate::contents::ModuleContents;
 use crate::edit::OLDEST_LANGUAGE;
 use crate::{Errors, Fetcher, Source, tidy};
 
@@ -62,7 +62,8 @@ impl Publication {
                 .into());
         }
 
-        let Contents { files, annotations } = Contents::read(directory, source, environment)?;
+        let ModuleContents { files, annotations } =
+            ModuleContents::read(directory, source, environment)?;
         let archive = Archive::pack(&files).map_err(refusal)?;
 
         // A published version must never change, but publishing the same archive again is harmless.

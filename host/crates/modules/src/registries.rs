@@ -34,7 +34,7 @@ pub struct Registries {
 }
 
 /// The tag of one version of a module.
-pub(crate) struct Tag<'r> {
+pub(crate) struct ReleaseTag<'r> {
     repository: Repository<'r>,
     name: String,
     release: Release,
@@ -122,14 +122,14 @@ impl Registries {
             .collect())
     }
 
-    pub(crate) fn tag(&self, release: &Release) -> Result<Tag<'_>, Diagnostic> {
+    pub(crate) fn tag(&self, release: &Release) -> Result<ReleaseTag<'_>, Diagnostic> {
         let (repository, prefix) = self.open(&release.path)?.ok_or_else(|| {
             let summary =
                 format!("there is no registry for {release}: CUE_REGISTRY maps it to none");
             Diagnostic::error("module.unknown", summary)
                 .with_help("name its registry in CUE_REGISTRY")
         })?;
-        Ok(Tag {
+        Ok(ReleaseTag {
             repository,
             name: format!("{prefix}v{}", release.version),
             release: release.clone(),
@@ -138,7 +138,7 @@ impl Registries {
     }
 }
 
-impl Tag<'_> {
+impl ReleaseTag<'_> {
     pub(crate) fn for_push(self) -> Self {
         Self {
             repository: self.repository.for_push(),

@@ -18,7 +18,7 @@ const STATE: &str = "a state or a saved plan";
 pub(crate) fn check(files: &BTreeMap<String, Vec<u8>>, source: Source) -> Result<(), Diagnostic> {
     let found = files
         .iter()
-        .filter_map(|(name, bytes)| Some(format!("{name} is {}", kind(name, bytes)?)));
+        .filter_map(|(name, bytes)| Some(format!("{name} is {}", secret_kind(name, bytes)?)));
     let lines: Vec<String> = found.take(MAX_NAMED).collect();
     if lines.is_empty() {
         return Ok(());
@@ -38,10 +38,10 @@ pub(crate) fn check(files: &BTreeMap<String, Vec<u8>>, source: Source) -> Result
 }
 
 /// Describes the kind of secret that a file may hold, or returns `None` if it looks harmless.
-fn kind(path: &str, bytes: &[u8]) -> Option<&'static str> {
+fn secret_kind(path: &str, bytes: &[u8]) -> Option<&'static str> {
     let name = path.rsplit('/').next().unwrap_or(path).to_ascii_lowercase();
     let extensions: Vec<&str> = name.split('.').skip(1).collect();
-    let text = text(bytes);
+    let text = ascii_text(bytes);
     if extensions.last() == Some(&"tfstate")
         || is_own_format(bytes)
         || is_terraform_plan(bytes)
@@ -59,7 +59,7 @@ fn kind(path: &str, bytes: &[u8]) -> Option<&'static str> {
 
 /// The ASCII characters of a file, whether it is in UTF-8 or, as when PowerShell redirects output,
 /// in UTF-16.
-fn text(bytes: &[u8]) -> String {
+fn ascii_text(bytes: &[u8]) -> String {
     bytes
         .iter()
         .filter(|byte| matches!(byte, b' '..=b'~' | b'\n'))
@@ -164,15 +164,21 @@ mod tests {
                 .flat_map(u16::to_le_bytes)
                 .collect();
             assert_eq!(
-                [kind("a", state.as_bytes()), kind("a", &wide)],
+                [secret_kind("a", state.as_bytes()), secret_kind("a", &wide)],
                 [Some(STATE); 2]
             );
         }
         let mut plan = zip::ZipWriter::new(std::io::Cursor::new(Vec::new()));
         plan.start_file("tfstate", zip::write::SimpleFileOptions::default())
             .unwrap();
-        assert_eq!(kind("a", &plan.finish().unwrap().into_inner()), Some(STATE));
-        assert_eq!(kind("a.json", br#"{"serial": 1, "resources": []}"#), None);
+        assert_eq!(
+            secret_kind("a", &plan.finish().unwrap().into_inner()),
+            Some(STATE)
+        );
+        assert_eq!(
+            secret_kind("a.json", br#"{"serial": 1, "resources": []}"#),
+            None
+        );
     }
 
     #[test]
@@ -186,7 +192,7 @@ mod tests {
             in_json,
             age,
         ] {
-            assert!(has_private_key(&text(key.as_bytes())), "{key}");
+            assert!(has_private_key(&ascii_text(key.as_bytes())), "{key}");
         }
         let example = format!(
             "-----BEGIN PRIVATE KEY-----\n...\n-----END PRIVATE KEY-----\n{}",
@@ -217,7 +223,7 @@ mod tests {
         assert_eq!(
             names
                 .into_iter()
-                .filter(|name| kind(name, b"A=1").is_some())
+                .filter(|name| secret_kind(name, b"A=1").is_some())
                 .collect::<Vec<_>>(),
             [".env", "a/.env.local", "Prod.ENV"]
         );

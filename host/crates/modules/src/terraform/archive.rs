@@ -109,7 +109,7 @@ impl Archive {
     /// Unpacks its file into an empty directory. As in Terraform, a link becomes a regular file, so
     /// nothing can be written through one.
     pub fn unpack(&self, mut file: &File, directory: &Path) -> Result<(), String> {
-        let mut target = Target {
+        let mut target = UnpackTarget {
             directory,
             entries: 0,
             directories: 0,
@@ -135,7 +135,7 @@ fn is_zip(file: &File) -> bool {
     file.read_exact_at(&mut magic, 0).is_ok() && magic == *b"PK\x03\x04"
 }
 
-fn unzip(file: &File, target: &mut Target<'_>) -> io::Result<()> {
+fn unzip(file: &File, target: &mut UnpackTarget<'_>) -> io::Result<()> {
     let mut archive = ZipArchive::new(BufReader::new(file))?;
     for index in 0..archive.len() {
         let entry = archive.by_index(index)?;
@@ -147,7 +147,7 @@ fn unzip(file: &File, target: &mut Target<'_>) -> io::Result<()> {
 }
 
 /// Unpacks a tar archive, with or without gzip, and limits how much is read besides its files.
-fn untar(file: &File, target: &mut Target<'_>) -> io::Result<()> {
+fn untar(file: &File, target: &mut UnpackTarget<'_>) -> io::Result<()> {
     let mut file = BufReader::new(file);
     let stream: Box<dyn Read> = if file.fill_buf()?.starts_with(&[0x1f, 0x8b]) {
         Box::new(MultiGzDecoder::new(file))
@@ -155,7 +155,7 @@ fn untar(file: &File, target: &mut Target<'_>) -> io::Result<()> {
         Box::new(file)
     };
     let allowance = Cell::new(MAX_HEADERS);
-    let mut archive = tar::Archive::new(Limited {
+    let mut archive = tar::Archive::new(LimitedReader {
         stream,
         allowance: &allowance,
         total: 2 * MAX_BYTES,
@@ -175,13 +175,13 @@ fn untar(file: &File, target: &mut Target<'_>) -> io::Result<()> {
 }
 
 /// A stream that fails beyond its current allowance, or beyond its total.
-struct Limited<'a, R> {
+struct LimitedReader<'a, R> {
     stream: R,
     allowance: &'a Cell<u64>,
     total: u64,
 }
 
-impl<R: Read> Read for Limited<'_, R> {
+impl<R: Read> Read for LimitedReader<'_, R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = self.stream.read(buffer)?;
         let left = self
@@ -198,7 +198,7 @@ impl<R: Read> Read for Limited<'_, R> {
 }
 
 /// The directory that an archive is unpacked into, with running totals for the size limits.
-struct Target<'d> {
+struct UnpackTarget<'d> {
     directory: &'d Path,
     entries: usize,
     /// The number that have been created, whether or not they have entries.
@@ -206,7 +206,7 @@ struct Target<'d> {
     size: u64,
 }
 
-impl Target<'_> {
+impl UnpackTarget<'_> {
     /// Adds a file or, without contents, a directory. A later file replaces an earlier one of the
     /// same name. As in Terraform, an absolute name starts at the top of the archive.
     fn add(&mut self, name: &Path, mode: u32, contents: Option<impl Read>) -> io::Result<()> {

@@ -15,14 +15,14 @@ use super::source::{Package, Source, may_have_secret};
 /// The size limit of a file name.
 const MAX_KEY: usize = 255;
 
-pub(super) struct Call<'r> {
+pub(super) struct ModuleCall<'r> {
     /// It is safe as a file name.
     pub key: &'r str,
     pub source: Source,
     constraint: Option<Constraint>,
 }
 
-impl<'r> Call<'r> {
+impl<'r> ModuleCall<'r> {
     /// Validates a request's source, key and version constraint.
     pub fn parse(request: &Request<'r>) -> Result<Self, Diagnostic> {
         let key = request.key;

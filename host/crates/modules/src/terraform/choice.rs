@@ -15,9 +15,9 @@ use pravo_diag::{Diagnostic, codes};
 use pravo_registry::terraform_modules::{LockedTree, LooseVersion};
 use tempfile::TempDir;
 
-use super::call::Call;
+use super::call::ModuleCall;
 use super::directory::Directory;
-use super::download::{Downloader, Fetched, Order, UNSUPPORTED};
+use super::download::{DownloadOrder, Downloader, FetchedPackage, UNSUPPORTED};
 use super::git::LineEndings;
 use super::installer::InstallOptions;
 use super::listing::Listing;
@@ -27,7 +27,7 @@ use super::source::Package;
 
 /// A package whose files have been verified.
 #[derive(Clone)]
-pub(super) struct Files {
+pub(super) struct VerifiedPackage {
     /// It has no calls.
     pub pin: Arc<LockedTree>,
     pub listing: Arc<Listing>,
@@ -40,17 +40,17 @@ pub(super) struct Files {
 }
 
 /// What the sources without versions have now, by their names.
-pub(super) type Latest = BTreeMap<String, (TempDir, Fetched)>;
+pub(super) type LatestDownloads = BTreeMap<String, (TempDir, FetchedPackage)>;
 
 /// Chooses the version and the files for one call.
-pub(super) struct Choice<'c> {
+pub(super) struct VersionChoice<'c> {
     pub options: &'c InstallOptions,
-    pub call: &'c Call<'c>,
+    pub call: &'c ModuleCall<'c>,
     pub downloader: &'c mut Downloader,
     pub directory: &'c Directory,
     /// What other calls have got in this run.
-    pub packages: &'c [Files],
-    pub latest: &'c mut Latest,
+    pub packages: &'c [VerifiedPackage],
+    pub latest: &'c mut LatestDownloads,
 }
 
 impl InstallOptions {
@@ -66,9 +66,9 @@ impl InstallOptions {
     }
 }
 
-impl<'c> Choice<'c> {
+impl<'c> VersionChoice<'c> {
     /// Chooses the call's files, in the order of preference that the module's guide describes.
-    pub fn make(&mut self) -> Result<Files, Diagnostic> {
+    pub fn make(&mut self) -> Result<VerifiedPackage, Diagnostic> {
         if self.options.upgrade {
             return match (self.newest(), self.of_terraform()) {
                 (Err(error), Some(mirrored)) if error.code == UNSUPPORTED => self
@@ -91,7 +91,7 @@ impl<'c> Choice<'c> {
         Ok(files)
     }
 
-    fn note_unsupported(&self, files: &Files) {
+    fn note_unsupported(&self, files: &VerifiedPackage) {
         (self.options.progress)(&printable(format!(
             "Note: pravo cannot download {}, so the module {} is taken from {}.",
             files.pin.name(),
@@ -154,7 +154,7 @@ impl<'c> Choice<'c> {
     }
 
     /// Finds the files of a pin on this machine, or else downloads them.
-    fn pinned(&mut self, pin: &LockedTree) -> Result<Files, Diagnostic> {
+    fn pinned(&mut self, pin: &LockedTree) -> Result<VerifiedPackage, Diagnostic> {
         if let Some(files) = self.packages.iter().find(|files| files.pin.is_same(pin)) {
             return Ok(files.clone());
         }
@@ -183,7 +183,7 @@ impl<'c> Choice<'c> {
 
     /// The files of `pin` from the first of `copies` that is intact. The list to check against is
     /// the stored one, or else is read from a copy whose hash matches the pin.
-    fn find(&self, pin: &LockedTree, copies: &[&Mirrored]) -> Option<Files> {
+    fn find(&self, pin: &LockedTree, copies: &[&Mirrored]) -> Option<VerifiedPackage> {
         let stored = Listing::load(&self.directory.location, pin.hash);
         let listing = stored.or_else(|| {
             copies
@@ -197,7 +197,7 @@ impl<'c> Choice<'c> {
             .clone();
         Some(self.files(
             pin.version.as_ref(),
-            Fetched {
+            FetchedPackage {
                 top,
                 listing,
                 commit: pin.commit.clone(),
@@ -209,7 +209,7 @@ impl<'c> Choice<'c> {
 
     /// Pins what Terraform has installed. The list of files comes from the most complete copy that
     /// agrees with it.
-    fn adopt(&self, chosen: &Mirrored) -> Result<Files, Diagnostic> {
+    fn adopt(&self, chosen: &Mirrored) -> Result<VerifiedPackage, Diagnostic> {
         let version = chosen.version.as_ref();
         if let Some(files) = self
             .known(version)
@@ -245,14 +245,14 @@ impl<'c> Choice<'c> {
     }
 
     /// What other calls have got for a version of this source.
-    fn known(&self, version: Option<&LooseVersion>) -> impl Iterator<Item = &Files> {
+    fn known(&self, version: Option<&LooseVersion>) -> impl Iterator<Item = &VerifiedPackage> {
         self.packages.iter().filter(move |files| {
             files.pin.source == self.call.source.name && files.pin.version.as_ref() == version
         })
     }
 
     /// The files of the newest acceptable version, downloaded unless another call already has them.
-    fn newest(&mut self) -> Result<Files, Diagnostic> {
+    fn newest(&mut self) -> Result<VerifiedPackage, Diagnostic> {
         if let Some(review) = &self.options.review {
             review.check_source(self.call)?;
         }
@@ -269,13 +269,13 @@ impl<'c> Choice<'c> {
         &mut self,
         version: Option<&LooseVersion>,
         pin: Option<&LockedTree>,
-    ) -> Result<Files, Diagnostic> {
+    ) -> Result<VerifiedPackage, Diagnostic> {
         let (staging, fetched) = self.fetch(version, pin)?;
         let fetched = match pin {
             Some(pin) => matching(fetched, pin)?,
             None => fetched,
         };
-        Ok(Files {
+        Ok(VerifiedPackage {
             download: Some(Arc::new(staging)),
             ..self.files(version, fetched)
         })
@@ -288,7 +288,7 @@ impl<'c> Choice<'c> {
         &mut self,
         version: Option<&LooseVersion>,
         pin: Option<&LockedTree>,
-    ) -> Result<(TempDir, Fetched), Diagnostic> {
+    ) -> Result<(TempDir, FetchedPackage), Diagnostic> {
         let call = self.call;
         let review = self.options.review.as_ref();
         if let Some(review) = review {
@@ -310,7 +310,7 @@ impl<'c> Choice<'c> {
 
         let mut fetch_with = |line_endings| {
             let staging = self.directory.stage()?;
-            let fetched = self.downloader.fetch(&Order {
+            let fetched = self.downloader.fetch(&DownloadOrder {
                 call: self.call,
                 version,
                 pin,
@@ -341,14 +341,14 @@ impl<'c> Choice<'c> {
     fn files(
         &self,
         version: Option<&LooseVersion>,
-        Fetched {
+        FetchedPackage {
             top,
             listing,
             commit,
             directory,
             ..
-        }: Fetched,
-    ) -> Files {
+        }: FetchedPackage,
+    ) -> VerifiedPackage {
         let source = self.call.source.name.clone();
         let version = version.cloned();
         let pin = Arc::new(LockedTree {
@@ -359,7 +359,7 @@ impl<'c> Choice<'c> {
             hash: listing.hash,
             calls: BTreeSet::new(),
         });
-        Files {
+        VerifiedPackage {
             pin,
             listing: Arc::new(listing),
             top,
@@ -385,15 +385,15 @@ fn differs(copy: &Mirrored, pin: &LockedTree) -> Diagnostic {
 /// Checks a download against its pin. Another commit with the same files is accepted, and leaves
 /// the pin as it is.
 fn matching(
-    Fetched {
+    FetchedPackage {
         top,
         listing,
         commit,
         directory,
         may_change,
-    }: Fetched,
+    }: FetchedPackage,
     pin: &LockedTree,
-) -> Result<Fetched, Diagnostic> {
+) -> Result<FetchedPackage, Diagnostic> {
     let changed = |found: &dyn Display, pinned: &dyn Display| {
         let moved = commit
             .as_ref()
@@ -431,7 +431,7 @@ fn matching(
             &format!("it in {:?}", pin.directory),
         ));
     }
-    Ok(Fetched {
+    Ok(FetchedPackage {
         top,
         listing,
         commit: pin.commit.clone(),

@@ -15,7 +15,7 @@ use pravo_registry::binary::data_directory;
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 
-use super::call::Call;
+use super::call::ModuleCall;
 use super::mirror::Mirrored;
 use super::printable;
 use crate::file_error;
@@ -123,7 +123,7 @@ impl Directory {
     }
 
     /// The directory of a call, if it has the package in an acceptable version.
-    pub fn own(&self, call: &Call<'_>) -> Option<&Mirrored> {
+    pub fn own(&self, call: &ModuleCall<'_>) -> Option<&Mirrored> {
         self.packages
             .get(call.key)
             .filter(|mirrored| mirrored.serves(call))
@@ -136,7 +136,7 @@ impl Directory {
     }
 
     /// All directories that have the package of a call in an acceptable version.
-    pub fn all(&self, call: &Call<'_>) -> Vec<&Mirrored> {
+    pub fn all(&self, call: &ModuleCall<'_>) -> Vec<&Mirrored> {
         self.packages
             .values()
             .filter(|mirrored| mirrored.serves(call))

@@ -11,7 +11,7 @@ use pravo_registry::terraform_modules::{
 };
 
 use super::archive::Archive;
-use super::call::Call;
+use super::call::ModuleCall;
 use super::git::{Git, LineEndings, Repository};
 use super::listing::Listing;
 use super::review::Review;
@@ -35,8 +35,8 @@ pub(super) struct Downloader {
 }
 
 /// One download.
-pub(super) struct Order<'o> {
-    pub call: &'o Call<'o>,
+pub(super) struct DownloadOrder<'o> {
+    pub call: &'o ModuleCall<'o>,
     pub version: Option<&'o LooseVersion>,
     pub pin: Option<&'o LockedTree>,
     pub review: Option<&'o Review>,
@@ -47,7 +47,7 @@ pub(super) struct Order<'o> {
 
 /// The files of a package, wherever they are.
 #[derive(Clone)]
-pub(super) struct Fetched {
+pub(super) struct FetchedPackage {
     pub top: PathBuf,
     pub listing: Listing,
     pub commit: Option<String>,
@@ -68,7 +68,7 @@ impl Downloader {
     }
 
     /// The newest acceptable version, if the module is in a registry.
-    pub fn newest(&mut self, call: &Call<'_>) -> Result<Option<LooseVersion>, Diagnostic> {
+    pub fn newest(&mut self, call: &ModuleCall<'_>) -> Result<Option<LooseVersion>, Diagnostic> {
         let Package::Registry(address) = &call.source.package else {
             return Ok(None);
         };
@@ -103,7 +103,7 @@ impl Downloader {
 
     /// Downloads the package of a call. For a module in a registry, first asks the registry where
     /// that version is.
-    pub fn fetch(&mut self, order: &Order<'_>) -> Result<Fetched, Diagnostic> {
+    pub fn fetch(&mut self, order: &DownloadOrder<'_>) -> Result<FetchedPackage, Diagnostic> {
         let (Package::Registry(address), Some(version)) =
             (&order.call.source.package, order.version)
         else {
@@ -116,7 +116,7 @@ impl Downloader {
             })?;
         }
         let fetched = self.fetch_package(order, &location, 0)?;
-        Ok(Fetched {
+        Ok(FetchedPackage {
             directory: subdirectory(order, &fetched, &location)?,
             ..fetched
         })
@@ -143,10 +143,10 @@ impl Downloader {
     /// far.
     fn fetch_package(
         &mut self,
-        order: &Order<'_>,
+        order: &DownloadOrder<'_>,
         source: &Source,
         redirections: usize,
-    ) -> Result<Fetched, Diagnostic> {
+    ) -> Result<FetchedPackage, Diagnostic> {
         let failed = |reason: String| failure(source, &reason);
         let (top, commit, may_change) = match &source.package {
             Package::Git(repository) => {
@@ -169,7 +169,7 @@ impl Downloader {
                 let whole = self.fetch_package(order, &target, redirections + 1)?;
                 // Here, unlike for a registry, Terraform installs only the subdirectory.
                 let top = whole.top.join(subdirectory(order, &whole, &target)?);
-                return Ok(Fetched {
+                return Ok(FetchedPackage {
                     listing: Listing::read(&top, |_| true).map_err(failed)?,
                     top,
                     ..whole
@@ -183,7 +183,7 @@ impl Downloader {
             Package::Unsupported(kind) => return Err(unsupported(source, kind)),
         };
 
-        Ok(Fetched {
+        Ok(FetchedPackage {
             top: top.to_owned(),
             listing: Listing::of_download(top, &source.subdirectory).map_err(failed)?,
             commit,
@@ -196,7 +196,7 @@ impl Downloader {
     /// from a branch.
     fn check_out(
         &self,
-        order: &Order<'_>,
+        order: &DownloadOrder<'_>,
         source: &Source,
         repository: &Repository,
     ) -> Result<(String, bool), Diagnostic> {
@@ -208,7 +208,7 @@ impl Downloader {
             .is_none_or(|review| order.pin.is_some_and(|pin| review.has(pin)));
         let pinned = order.pin.and_then(|pin| pin.commit.as_deref());
         Git::new(order.staging, &self.environment)
-            .with(order.line_endings)
+            .with_line_endings(order.line_endings)
             .check_out(repository, pinned, is_reviewed)
             .map_err(|reason| {
                 let upgrade = if pinned.is_some() {
@@ -256,8 +256,8 @@ fn foreign_source(text: &str, sender: &str) -> Result<Source, Diagnostic> {
 }
 
 fn subdirectory(
-    order: &Order<'_>,
-    fetched: &Fetched,
+    order: &DownloadOrder<'_>,
+    fetched: &FetchedPackage,
     source: &Source,
 ) -> Result<String, Diagnostic> {
     fetched

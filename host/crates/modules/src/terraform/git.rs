@@ -352,7 +352,7 @@ impl<'g> Git<'g> {
         }
     }
 
-    pub fn with(self, line_endings: LineEndings) -> Self {
+    pub fn with_line_endings(self, line_endings: LineEndings) -> Self {
         Self {
             line_endings,
             ..self

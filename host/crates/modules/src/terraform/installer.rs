@@ -10,8 +10,8 @@ use pravo_files::Environment;
 use pravo_registry::terraform_modules::{LockedTree, LooseVersion, Stamps};
 use pravo_terraform::tree::{Download, Downloads, Request};
 
-use super::call::{Call, at_call};
-use super::choice::{Choice, Files, Latest};
+use super::call::{ModuleCall, at_call};
+use super::choice::{LatestDownloads, VerifiedPackage, VersionChoice};
 use super::directory::{Directory, Location, Record};
 use super::download::Downloader;
 use super::printable;
@@ -54,18 +54,18 @@ pub struct Installer {
     location: Location,
     options: InstallOptions,
     selection: Selection,
-    state: Mutex<State>,
+    state: Mutex<InstallerState>,
 }
 
-struct State {
+struct InstallerState {
     downloader: Downloader,
     /// Opened for the first call.
     directory: Option<Directory>,
     /// What has been installed for each call, by its key.
-    installed: BTreeMap<String, Files>,
+    installed: BTreeMap<String, VerifiedPackage>,
     /// The first copy of each pin.
-    packages: Vec<Files>,
-    latest: Latest,
+    packages: Vec<VerifiedPackage>,
+    latest: LatestDownloads,
     /// The keys of the calls that had no copy to keep. Terraform does not keep what those call either.
     renewed: BTreeSet<String>,
     copied: u64,
@@ -75,7 +75,7 @@ struct State {
 }
 
 #[derive(Clone, Copy)]
-struct Placing {
+struct PlacementOptions {
     /// Whether a copy that Terraform has installed gives way to other files.
     replaces_terraforms: bool,
     is_outdated: bool,
@@ -113,14 +113,18 @@ impl Installer {
         )
     }
 
-    fn with_packages(location: Location, options: InstallOptions, packages: Vec<Files>) -> Self {
+    fn with_packages(
+        location: Location,
+        options: InstallOptions,
+        packages: Vec<VerifiedPackage>,
+    ) -> Self {
         let downloader = Downloader::new(&options.environment);
-        let state = State {
+        let state = InstallerState {
             downloader,
             directory: None,
             installed: BTreeMap::new(),
             packages,
-            latest: Latest::new(),
+            latest: LatestDownloads::new(),
             renewed: BTreeSet::new(),
             copied: 0,
             failure: None,
@@ -164,8 +168,12 @@ impl Installer {
 
     /// Chooses the files for a call, puts them in the call's directory, and records them in
     /// `state`.
-    fn install(&self, call: &Call<'_>, state: &mut State) -> Result<Files, Diagnostic> {
-        let State {
+    fn install(
+        &self,
+        call: &ModuleCall<'_>,
+        state: &mut InstallerState,
+    ) -> Result<VerifiedPackage, Diagnostic> {
+        let InstallerState {
             downloader,
             directory,
             installed,
@@ -203,7 +211,7 @@ impl Installer {
             renewed.insert(call.key.to_owned());
         }
 
-        let mut choice = Choice {
+        let mut choice = VersionChoice {
             options: &self.options,
             call,
             downloader,
@@ -218,12 +226,12 @@ impl Installer {
             Selection::Checked => choice.checked(kept)?,
         };
 
-        let placing = Placing {
+        let placing = PlacementOptions {
             replaces_terraforms: self.options.upgrade
                 || selection == Selection::LikeTerraform && kept.is_none(),
             is_outdated,
         };
-        let files = Files {
+        let files = VerifiedPackage {
             top: self.place(call, &files, placing, directory, copied)?,
             download: None,
             ..files
@@ -238,7 +246,7 @@ impl Installer {
     }
 
     /// Tells the user where Terraform's choice is not the pin.
-    fn announce(&self, call: &Call<'_>, chosen: &LockedTree, is_outdated: bool) {
+    fn announce(&self, call: &ModuleCall<'_>, chosen: &LockedTree, is_outdated: bool) {
         let options = &self.options;
         let key = call.key;
         if is_outdated {
@@ -267,9 +275,9 @@ impl Installer {
     /// number of bytes written to `copied`.
     fn place(
         &self,
-        call: &Call<'_>,
-        files: &Files,
-        placing: Placing,
+        call: &ModuleCall<'_>,
+        files: &VerifiedPackage,
+        placing: PlacementOptions,
         directory: &mut Directory,
         copied: &mut u64,
     ) -> Result<PathBuf, Diagnostic> {
@@ -327,8 +335,8 @@ impl Installer {
     /// Returns the number of bytes copied.
     fn copy(
         &self,
-        call: &Call<'_>,
-        files: &Files,
+        call: &ModuleCall<'_>,
+        files: &VerifiedPackage,
         directory: &mut Directory,
     ) -> Result<u64, Diagnostic> {
         let staging = directory.stage()?;
@@ -351,7 +359,7 @@ impl Installer {
 
     /// The error for a copy that Terraform goes on using. Replacing it would change Terraform's
     /// plan.
-    fn conflict(&self, call: &Call<'_>, pin: &LockedTree, difference: &str) -> Diagnostic {
+    fn conflict(&self, call: &ModuleCall<'_>, pin: &LockedTree, difference: &str) -> Diagnostic {
         let summary = format!(
             "Terraform's copy of the module {} does not match pravo.lock",
             call.key
@@ -371,8 +379,8 @@ impl Installer {
 
 impl Downloads for Installer {
     fn find(&self, request: &Request<'_>) -> Result<Download, Diagnostic> {
-        let placed = |error| at_call(error, request);
-        let call = Call::parse(request).map_err(placed)?;
+        let locate_error = |error| at_call(error, request);
+        let call = ModuleCall::parse(request).map_err(locate_error)?;
         let mut guard = lock(&self.state);
         let state = &mut *guard;
         let files = match (state.installed.get(call.key), &state.failure) {
@@ -382,16 +390,16 @@ impl Downloads for Installer {
                     "module.source",
                     format!("two different modules are called {}", call.key),
                 );
-                return Err(placed(error)
+                return Err(locate_error(error)
                     .with_help("rename the call in CUE, and give its previous address in $from"));
             }
             (None, Some(failure)) => return Err(failure.clone()),
             (None, None) => self
                 .install(&call, state)
-                .map_err(|error| state.failure.insert(placed(error)).clone())?,
+                .map_err(|error| state.failure.insert(locate_error(error)).clone())?,
         };
         call.locate(&self.location, &files.pin, &files.listing)
-            .map_err(placed)
+            .map_err(locate_error)
     }
 }
 
@@ -405,7 +413,10 @@ impl fmt::Debug for Installer {
 
 /// Refuses a local source if a downloaded module leads to the call, because code from another
 /// machine must not name the files of this one.
-fn check_caller(call: &Call<'_>, installed: &BTreeMap<String, Files>) -> Result<(), Diagnostic> {
+fn check_caller(
+    call: &ModuleCall<'_>,
+    installed: &BTreeMap<String, VerifiedPackage>,
+) -> Result<(), Diagnostic> {
     let mut callers = call.callers().filter_map(|key| installed.get(key));
     match callers.find(|caller| call.source.is_local() && !caller.is_local) {
         Some(caller) => Err(Diagnostic::error(

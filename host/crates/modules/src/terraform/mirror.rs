@@ -7,9 +7,9 @@ use pravo_files::Environment;
 use pravo_registry::ContentHash;
 use pravo_registry::terraform_modules::{LockedTree, LooseVersion};
 
-use super::call::{Call, is_valid_key};
+use super::call::{ModuleCall, is_valid_key};
 use super::directory::Record;
-use super::download::Fetched;
+use super::download::FetchedPackage;
 use super::git::Checkout;
 use super::listing::Listing;
 use super::source::Source;
@@ -66,7 +66,7 @@ impl Mirrored {
     }
 
     /// Whether it has the package of a call in an acceptable version.
-    pub fn serves(&self, call: &Call<'_>) -> bool {
+    pub fn serves(&self, call: &ModuleCall<'_>) -> bool {
         call.source.has_package_of(&self.source) && call.accepts(self.version.as_ref())
     }
 
@@ -79,7 +79,7 @@ impl Mirrored {
     }
 
     /// The pin that pravo has installed it for, which `pravo.lock` may not have.
-    pub fn pin(&self, call: &Call<'_>) -> Option<LockedTree> {
+    pub fn pin(&self, call: &ModuleCall<'_>) -> Option<LockedTree> {
         Some(LockedTree {
             source: call.source.name.clone(),
             version: self.version.clone(),
@@ -108,7 +108,7 @@ impl Mirrored {
 
     /// Lists its files. With an environment to run Git in, the files that an apply has added to a
     /// checkout are left out.
-    pub fn read(&self, git: Option<&Environment>) -> Result<Fetched, String> {
+    pub fn read(&self, git: Option<&Environment>) -> Result<FetchedPackage, String> {
         let checkout = match git {
             Some(environment) if self.top.join(".git/index").is_file() => {
                 Some(Checkout::read(&self.top, environment)?)
@@ -120,7 +120,7 @@ impl Mirrored {
                 .as_ref()
                 .is_none_or(|checkout| checkout.tracks(path))
         })?;
-        Ok(Fetched {
+        Ok(FetchedPackage {
             top: self.top.clone(),
             listing,
             commit: checkout.and_then(|checkout| checkout.commit),

@@ -4,7 +4,7 @@
 use pravo_diag::Diagnostic;
 use pravo_registry::terraform_modules::{LockedTree, LooseVersion};
 
-use super::call::Call;
+use super::call::ModuleCall;
 use super::printable;
 use super::source::{Package, Source};
 
@@ -30,7 +30,7 @@ impl Review {
 
     /// Checks a source before any host is contacted. Otherwise the change could print any module
     /// that the operator's logins can read.
-    pub(super) fn check_source(&self, call: &Call<'_>) -> Result<(), Diagnostic> {
+    pub(super) fn check_source(&self, call: &ModuleCall<'_>) -> Result<(), Diagnostic> {
         if let Package::Directory(_) = call.source.package {
             return Err((self.refuse)(&format!(
                 "link to the module {}, which is given by an absolute path",
@@ -54,7 +54,7 @@ impl Review {
     /// uses.
     pub(super) fn check_location(
         &self,
-        call: &Call<'_>,
+        call: &ModuleCall<'_>,
         version: &LooseVersion,
         location: &Source,
         mut location_of: impl FnMut(&LooseVersion) -> Result<Source, Diagnostic>,

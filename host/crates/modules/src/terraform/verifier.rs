@@ -11,7 +11,7 @@ use pravo_registry::terraform_modules::{LockedTree, Stamps};
 use pravo_registry::{ContentHash, LockFile};
 use pravo_terraform::tree::{Download, Downloads, Request, Tree};
 
-use super::call::{Call, at_call};
+use super::call::{ModuleCall, at_call};
 use super::directory::{Directory, Location};
 use super::listing::Listing;
 use crate::lock;
@@ -91,7 +91,7 @@ impl Verifier {
 
     /// Checks that a call is pinned and that its installed files match the pin, and then locates
     /// the module in them.
-    fn verify(&self, call: &Call<'_>) -> Result<Download, Diagnostic> {
+    fn verify(&self, call: &ModuleCall<'_>) -> Result<Download, Diagnostic> {
         let needs_init = |problem: &str| {
             Diagnostic::error(
                 codes::INIT_NEEDED,
@@ -163,7 +163,7 @@ pub fn require_current(
 
 impl Downloads for Verifier {
     fn find(&self, request: &Request<'_>) -> Result<Download, Diagnostic> {
-        Call::parse(request)
+        ModuleCall::parse(request)
             .and_then(|call| self.verify(&call))
             .map_err(|error| at_call(error, request))
     }

@@ -9,14 +9,17 @@
 use pravo_diag::Diagnostic;
 use pravo_registry::terraform_modules::{LockedTree, LooseVersion};
 
-use super::{Choice, Files, matching};
-use crate::terraform::download::{Fetched, UNSUPPORTED};
+use super::{VerifiedPackage, VersionChoice, matching};
+use crate::terraform::download::{FetchedPackage, UNSUPPORTED};
 use crate::terraform::mirror::Mirrored;
 use crate::terraform::source::Package;
 
-impl<'c> Choice<'c> {
+impl<'c> VersionChoice<'c> {
     /// What Terraform would use. `kept` is the copy that it would keep.
-    pub fn like_terraform(&mut self, kept: Option<&Mirrored>) -> Result<Files, Diagnostic> {
+    pub fn like_terraform(
+        &mut self,
+        kept: Option<&Mirrored>,
+    ) -> Result<VerifiedPackage, Diagnostic> {
         match (&self.call.source.package, kept) {
             (Package::Unsupported(_), _) => self.make(),
             // A directory is linked, not copied.
@@ -27,7 +30,10 @@ impl<'c> Choice<'c> {
 
     /// The pinned files, and whether Terraform would use others. The pin also counts as outdated if
     /// the source cannot be reached to check.
-    pub fn checked(&mut self, kept: Option<&Mirrored>) -> Result<(Files, bool), Diagnostic> {
+    pub fn checked(
+        &mut self,
+        kept: Option<&Mirrored>,
+    ) -> Result<(VerifiedPackage, bool), Diagnostic> {
         let is_current = match self.pin() {
             None => return Ok((self.like_terraform(kept)?, false)),
             Some(pin) if kept.is_some_and(|copy| copy.is_for(pin)) => true,
@@ -45,7 +51,7 @@ impl<'c> Choice<'c> {
 
     /// The files of a copy that Terraform would keep. A pin of the same version takes precedence,
     /// unless the source is meant to change, like a branch, and the copy differs from the pin.
-    fn keep(&mut self, copy: &Mirrored) -> Result<Files, Diagnostic> {
+    fn keep(&mut self, copy: &Mirrored) -> Result<VerifiedPackage, Diagnostic> {
         if let Some(pin) = self.pin_of(copy.version.as_ref()) {
             let is_pinned =
                 copy.is_for(pin) && (!copy.is_terraforms() || self.find(pin, &[copy]).is_some());
@@ -60,7 +66,7 @@ impl<'c> Choice<'c> {
     }
 
     /// What a fresh checkout gets.
-    fn current(&mut self) -> Result<Files, Diagnostic> {
+    fn current(&mut self) -> Result<VerifiedPackage, Diagnostic> {
         let version = self.downloader.newest(self.call)?;
         let fetched = match (self.pin_of(version.as_ref()), version) {
             (Some(pin), Some(_)) => return self.pinned(pin),
@@ -83,7 +89,7 @@ impl<'c> Choice<'c> {
     }
 
     /// What a source without versions has now. It is downloaded once for all its calls.
-    fn latest(&mut self) -> Result<Fetched, Diagnostic> {
+    fn latest(&mut self) -> Result<FetchedPackage, Diagnostic> {
         let name = &self.call.source.name;
         if let Some((_, fetched)) = self.latest.get(name) {
             return Ok(fetched.clone());
