@@ -244,10 +244,9 @@ fn paired(text: &str, tokens: &[Token]) -> Set<usize> {
         if let Some((closer, _)) = closer(token.kind) {
             open.push((closer, indent, token.range.start));
         } else if let Some((_, opened, offset)) = open.pop_if(|(closer, ..)| *closer == token.kind)
+            && opened == indent
         {
-            if opened == indent {
-                paired.insert(offset);
-            }
+            paired.insert(offset);
         }
     }
     paired
