@@ -4,8 +4,8 @@
 //! that the record may have. The innermost `$from` takes precedence. A new one therefore repeats
 //! what the enclosing group's says, and those below it learn of the rename too.
 //!
-//! In a definition, the addresses are relative. Those combine with the moves around them, so only the
-//! renamed field needs one.
+//! In a definition, the addresses are relative. Those combine with the moves around them, so only
+//! the renamed field needs one.
 
 use pravo_cue::session::quote;
 use pravo_cue::syntax::ast::Expression;

@@ -66,7 +66,8 @@ struct InstallerState {
     /// The first copy of each pin.
     packages: Vec<VerifiedPackage>,
     latest: LatestDownloads,
-    /// The keys of the calls that had no copy to keep. Terraform does not keep what those call either.
+    /// The keys of the calls that had no copy to keep. Terraform does not keep the copies of the
+    /// modules that these call either.
     renewed: BTreeSet<String>,
     copied: u64,
     /// Nothing is installed after a failure. If a server is down, each further call would wait for
