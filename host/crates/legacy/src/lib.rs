@@ -40,6 +40,8 @@ mod confine;
 mod credentials;
 mod dynamic;
 mod error;
+#[doc(hidden)]
+pub mod fuzzing;
 mod gateway;
 mod inputs;
 mod local_exec;

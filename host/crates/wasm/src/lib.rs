@@ -39,6 +39,8 @@ mod defaults;
 mod engine;
 mod failure;
 mod files;
+#[doc(hidden)]
+pub mod fuzzing;
 mod guest;
 mod linker;
 mod log;

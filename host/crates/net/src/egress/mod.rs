@@ -19,6 +19,8 @@
 mod cassette;
 mod event;
 mod files;
+#[doc(hidden)]
+pub mod fuzzing;
 mod message;
 
 mod placeholder;

@@ -13,7 +13,7 @@ use tokio_rustls::LazyConfigAcceptor;
 
 use super::http::{Origin, is_refusal};
 use super::names::Destination;
-use super::{DNS_PORT, Gateway, MAX_CONNECTIONS};
+use super::{DNS_PORT, Gateway, MAX_CONNECTIONS, dns};
 use crate::connection::tls::{HTTP1, HTTP2};
 use crate::egress::{Sender, Usage};
 use crate::lock;
@@ -51,7 +51,8 @@ impl Gateway {
             return self.tunnel(client, &host).await;
         }
         if destination.port == DNS_PORT {
-            return self.serve_dns(client).await.unwrap_or_default();
+            let served = dns::serve(client, |query| self.answer(query)).await;
+            return served.unwrap_or_default();
         }
         match self.peek_first_bytes(&mut client, destination).await {
             Some([TLS_HANDSHAKE, ..]) => self.serve_tls(client, destination).await,

@@ -10,7 +10,6 @@ use simple_dns::rdata::{A, RData};
 use simple_dns::{CLASS, OPCODE, Packet, PacketFlag, QTYPE, RCODE, ResourceRecord, TYPE};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
-use super::Gateway;
 use super::connection::IDLE_TIME;
 
 /// In seconds. The address of a name never changes.
@@ -80,23 +79,22 @@ pub(super) fn answer(
     reply.build_bytes_vec_compressed().ok()
 }
 
-impl Gateway {
-    /// Answers the queries on a TCP connection, where each message is preceded by its length.
-    pub(super) async fn serve_dns(
-        &self,
-        mut stream: impl AsyncRead + AsyncWrite + Unpin,
-    ) -> io::Result<()> {
-        loop {
-            let exchange = async {
-                let mut query = vec![0; stream.read_u16().await?.into()];
-                stream.read_exact(&mut query).await?;
-                let reply = self.answer(&query).ok_or(io::ErrorKind::InvalidData)?;
-                let length = u16::try_from(reply.len()).map_err(io::Error::other)?;
-                stream
-                    .write_all(&[length.to_be_bytes().as_slice(), &reply].concat())
-                    .await
-            };
-            tokio::time::timeout(IDLE_TIME, exchange).await??;
-        }
+/// Answers the queries on a TCP connection, where each message is preceded by its length. Ends with
+/// an error once the connection is closed or idle, or `reply_to` returns `None`.
+pub(super) async fn serve(
+    mut stream: impl AsyncRead + AsyncWrite + Unpin,
+    reply_to: impl Fn(&[u8]) -> Option<Vec<u8>>,
+) -> io::Result<()> {
+    loop {
+        let exchange = async {
+            let mut query = vec![0; stream.read_u16().await?.into()];
+            stream.read_exact(&mut query).await?;
+            let reply = reply_to(&query).ok_or(io::ErrorKind::InvalidData)?;
+            let length = u16::try_from(reply.len()).map_err(io::Error::other)?;
+            stream
+                .write_all(&[length.to_be_bytes().as_slice(), &reply].concat())
+                .await
+        };
+        tokio::time::timeout(IDLE_TIME, exchange).await??;
     }
 }

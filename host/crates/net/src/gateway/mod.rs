@@ -19,6 +19,8 @@
 mod authority;
 mod connection;
 mod dns;
+#[doc(hidden)]
+pub mod fuzzing;
 mod gate;
 mod hold;
 mod http;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use base64::Engine;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
-use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt};
+use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 use url::Url;
@@ -33,6 +33,38 @@ const ESTABLISHED: &[u8] = b"HTTP/1.1 200 Connection established\r\n\r\n";
 const LOGIN_REQUIRED: &[u8] =
     b"HTTP/1.1 407 Proxy Authentication Required\r\nproxy-authenticate: Basic realm=\"pravo\"\r\ncontent-length: 0\r\nconnection: close\r\n\r\n";
 
+/// The first request of a connection that has given the password.
+pub(super) enum ProxyRequest {
+    /// A request other than `CONNECT`, whose head has already been read from the connection.
+    Http {
+        head: Vec<u8>,
+    },
+    Connect(Destination),
+    /// A `CONNECT` that does not name a valid host.
+    InvalidConnect,
+}
+
+impl ProxyRequest {
+    fn parse(head: Vec<u8>) -> Self {
+        let Some(rest) = head.strip_prefix(b"CONNECT ") else {
+            return Self::Http { head };
+        };
+        let authority =
+            String::from_utf8_lossy(rest.split(|byte| *byte == b' ').next().unwrap_or_default());
+        let host = Url::parse(&format!("https://{authority}"))
+            .ok()
+            .as_ref()
+            .and_then(host_of);
+        if let Some(host) = host
+            && let Some(port) = host.port()
+        {
+            Self::Connect(Destination::named(host.name(), port))
+        } else {
+            Self::InvalidConnect
+        }
+    }
+}
+
 pub(super) struct ProxyLogin {
     password: String,
     /// Limits the connections that have not given the password yet.
@@ -44,22 +76,29 @@ impl ProxyLogin {
         let mut bytes = [0; 24];
         aws_lc_rs::rand::fill(&mut bytes)
             .map_err(|_| ErrorCode::Other.because("the system has no random numbers"))?;
-        Ok(Self {
-            password: BASE64_URL_SAFE_NO_PAD.encode(bytes),
+        Ok(Self::with_password(BASE64_URL_SAFE_NO_PAD.encode(bytes)))
+    }
+
+    pub(super) fn with_password(password: String) -> Self {
+        Self {
+            password,
             strangers: Semaphore::new(MAX_CONNECTIONS),
-        })
+        }
     }
 
     pub(super) fn url(&self, address: SocketAddr) -> String {
         format!("http://{USER}:{}@{address}", self.password)
     }
 
-    /// Reads the head of the first request, and returns it if it has the password.
-    async fn admit(&self, client: &mut Client) -> Option<Vec<u8>> {
+    /// Reads the head of the first request, and returns the request if it has the password.
+    pub(super) async fn admit(
+        &self,
+        client: &mut (impl AsyncBufRead + AsyncWrite + Unpin),
+    ) -> Option<ProxyRequest> {
         let _slot = self.strangers.try_acquire().ok()?;
         let head = timeout(LOGIN_TIME, read_head(client)).await.ok()??;
         if self.has_password(&String::from_utf8_lossy(&head)) {
-            return Some(head);
+            return Some(ProxyRequest::parse(head));
         }
         let _ = client.write_all(LOGIN_REQUIRED).await;
         None
@@ -81,7 +120,7 @@ impl ProxyLogin {
     }
 }
 
-async fn read_head(client: &mut Client) -> Option<Vec<u8>> {
+async fn read_head(client: &mut (impl AsyncBufRead + Unpin)) -> Option<Vec<u8>> {
     let mut limited = client.take(MAX_HEADER_BYTES.into());
     let mut head = Vec::new();
     while !head.ends_with(b"\n\r\n") && !head.ends_with(b"\n\n") {
@@ -95,38 +134,27 @@ async fn read_head(client: &mut Client) -> Option<Vec<u8>> {
 
 impl Gateway {
     pub(super) async fn serve_proxy_client(&self, mut client: Client) {
-        let Some(head) = self.proxy.admit(&mut client).await else {
+        let Some(request) = self.proxy.admit(&mut client).await else {
             return;
         };
-
-        // A request other than `CONNECT` is served directly, including the head that has already
-        // been read.
-        let Some(rest) = head.strip_prefix(b"CONNECT ") else {
-            let Some(_slot) = self.admit("a connection to the proxy") else {
-                return;
-            };
-            let (reader, writer) = tokio::io::split(client);
-            return self
-                .serve_http(
-                    tokio::io::join(Cursor::new(head).chain(reader), writer),
-                    Origin::Proxy,
-                )
-                .await;
-        };
-
-        let authority =
-            String::from_utf8_lossy(rest.split(|byte| *byte == b' ').next().unwrap_or_default());
-        let host = Url::parse(&format!("https://{authority}"))
-            .ok()
-            .as_ref()
-            .and_then(host_of);
-        let Some(destination) =
-            host.and_then(|host| Some(Destination::named(host.name(), host.port()?)))
-        else {
-            return self.refuse("CONNECT", "the request does not name a valid host");
-        };
-        if client.write_all(ESTABLISHED).await.is_ok() {
-            self.serve_destination(client, &destination).await;
+        match request {
+            ProxyRequest::Http { head } => {
+                let Some(_slot) = self.admit("a connection to the proxy") else {
+                    return;
+                };
+                // The HTTP server also needs the head that has already been read.
+                let (reader, writer) = tokio::io::split(client);
+                let client = tokio::io::join(Cursor::new(head).chain(reader), writer);
+                self.serve_http(client, Origin::Proxy).await;
+            }
+            ProxyRequest::Connect(destination) => {
+                if client.write_all(ESTABLISHED).await.is_ok() {
+                    self.serve_destination(client, &destination).await;
+                }
+            }
+            ProxyRequest::InvalidConnect => {
+                self.refuse("CONNECT", "the request does not name a valid host");
+            }
         }
     }
 }

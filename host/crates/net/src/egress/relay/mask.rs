@@ -135,7 +135,7 @@ impl Write for SecretSearch {
 }
 
 /// Passes on a body in gzip as it is, and fails if there is a secret in it.
-pub(super) struct GzipScanner {
+pub(crate) struct GzipScanner {
     decoder: MultiGzDecoder<SecretSearch>,
     /// Whether the body has turned out not to be gzip, as a range from the middle of an object
     /// does.
@@ -146,7 +146,7 @@ pub(super) struct GzipScanner {
 }
 
 impl GzipScanner {
-    pub(super) fn new(masker: Masker) -> Self {
+    pub(crate) fn new(masker: Masker) -> Self {
         let decoder = MultiGzDecoder::new(SecretSearch {
             masker,
             searched: 0,

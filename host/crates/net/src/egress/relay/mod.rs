@@ -26,7 +26,7 @@ use url::Url;
 pub(crate) use self::disclosed::DisclosedSecrets;
 pub(crate) use self::download::Download;
 pub(super) use self::filter::Filter;
-pub(super) use self::mask::Masker;
+pub(super) use self::mask::{GzipScanner, Masker};
 pub(crate) use self::upload::BodyBuffers;
 use self::upload::Upload;
 use super::event::PendingEvent;
