@@ -51,12 +51,25 @@ impl RecordedRequest {
             }
             (recorded, sent) => recorded == sent,
         };
+        self.equals_apart_from_body(sent) && has_same_body()
+    }
+
+    /// Whether `sent` differs from this recorded request only in how its JSON body is written.
+    pub(super) fn has_same_json(&self, sent: &Self) -> bool {
+        let json = |body: &Content| match body {
+            Content::Text(text) => serde_json::from_str::<serde_json::Value>(text).ok(),
+            _ => None,
+        };
+        self.equals_apart_from_body(sent)
+            && json(&self.body).is_some_and(|recorded| Some(recorded) == json(&sent.body))
+    }
+
+    fn equals_apart_from_body(&self, sent: &Self) -> bool {
         self.method == sent.method
             && self.url == sent.url
             && self.file == sent.file
             && self.login == sent.login
             && (self.target.is_none() || self.target == sent.target)
-            && has_same_body()
     }
 }
 

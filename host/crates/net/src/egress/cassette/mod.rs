@@ -176,12 +176,10 @@ impl Cassette {
         .and(result)
     }
 
-    /// Requests to AWS vary from one run to the next. If the recording lacks `sent`, but has
-    /// exactly one request that resembles it, returns that request. Otherwise returns `sent`.
+    /// Requests to AWS vary from one run to the next, and so does the order of a JSON object that
+    /// comes from a hash map. If the recording lacks `sent`, but has exactly one request that
+    /// resembles it, returns that request. Otherwise returns `sent`.
     fn as_recorded(&self, sent: RecordedRequest, is_for_aws: bool) -> RecordedRequest {
-        if !is_for_aws && sent.target.is_none() {
-            return sent;
-        }
         let Some(exchanges) = self.playing.as_ref().map(lock) else {
             return sent;
         };
@@ -191,10 +189,13 @@ impl Cassette {
 
         // If several recorded requests resemble this one, picking the wrong one would describe
         // another object.
-        let mut similar = exchanges
-            .keys()
-            .filter(|recorded| recorded.resembles(&sent));
-        // If several resemble it, the wrong one would describe another object.
+        let mut similar = exchanges.keys().filter(|recorded| {
+            if is_for_aws || sent.target.is_some() {
+                recorded.resembles(&sent)
+            } else {
+                recorded.has_same_json(&sent)
+            }
+        });
         match (similar.next(), similar.next()) {
             (Some(only), None) => only.clone(),
             _ => sent,
