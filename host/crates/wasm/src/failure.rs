@@ -32,7 +32,7 @@ pub(crate) fn failure(operation: &str, error: &wasmtime::Error, guest: &Guest) -
     let causes: Vec<_> = error.chain().map(|cause| cause.to_string()).collect();
     let trace = printable(causes.join("\n").trim_end(), MAX_DETAIL);
 
-    let detail = if printed.is_empty() {
+    let mut detail = if printed.is_empty() {
         trace
     } else if kind == FailureKind::Crashed && crate::panic::has_stack_trace(&output) {
         // The backtrace of a component in Go has only the numbers of its functions.
@@ -40,6 +40,10 @@ pub(crate) fn failure(operation: &str, error: &wasmtime::Error, guest: &Guest) -
     } else {
         format!("its last output was:\n{printed}\n\n{trace}")
     };
+    if guest.call.has_tried_socket {
+        detail = format!("{}\n\n{detail}", crate::sockets::explanation());
+    }
+
     ProviderFailure {
         kind,
         message: message(shared, operation, &what),

@@ -3,7 +3,8 @@
 //! WASI is linked because every language's standard library imports it, but it provides almost
 //! nothing: no arguments, directories, sockets, name resolution or input, and only the granted
 //! environment variables. The clock is frozen and randomness is denied unless they are granted.
-//! Output goes into a bounded buffer, which is shown if the guest crashes.
+//! Output goes into a bounded buffer, which is shown if the guest crashes. Standard error also goes
+//! to the log.
 
 use std::fmt;
 use std::path::Path;
@@ -23,6 +24,7 @@ use wasmtime_wasi::{Deterministic, WasiCtx, WasiCtxBuilder, WasiCtxView, WasiVie
 use crate::clock::ClockUsage;
 use crate::files::{FileSandbox, InputRecorder};
 use crate::limits::{Exceeded, Limit, Limits};
+use crate::log::GuestLog;
 use crate::log_rate::LogRate;
 use crate::meter::CpuMeter;
 use crate::tail::OutputTail;
@@ -140,10 +142,6 @@ pub(crate) struct CallState {
     pub(crate) is_terraform: bool,
     pub(crate) meter: Arc<CpuMeter>,
     pub(crate) progress: Option<Progress>,
-    /// Bytes of log and progress text.
-    pub(crate) logged: u64,
-    /// Log lines that were dropped because they came too fast.
-    pub(crate) left_out: u64,
     /// Bytes written to files.
     pub(crate) written: u64,
     /// Files and directories created.
@@ -156,6 +154,8 @@ pub(crate) struct CallState {
     pub(crate) effect: Effect,
     /// Whether the guest has asked to send a request that may be a write.
     pub(crate) has_tried_write: bool,
+    /// Whether the guest has tried to use WASI's sockets, which are always denied.
+    pub(crate) has_tried_socket: bool,
     pub(crate) clock_usage: ClockUsage,
     /// A request that pravo refused, or else the error of the latest request if it got no response.
     pub(crate) failed_request: Option<pravo_net::egress::Error>,
@@ -183,6 +183,7 @@ pub(crate) struct Guest {
     pub(crate) call: CallState,
     pub(crate) memory: MemoryLimiter,
     pub(crate) output: OutputTail,
+    pub(crate) log: GuestLog,
     /// How long the guest has slept, in nanoseconds. This is its monotonic clock unless the real
     /// one is granted.
     pub(crate) slept: u64,
@@ -193,6 +194,7 @@ pub(crate) struct Guest {
 impl Guest {
     pub(crate) fn new(shared: Arc<ProviderContext>) -> Self {
         let output = OutputTail::default();
+        let log = GuestLog::new(shared.clone());
         let mut table = ResourceTable::new();
         table.set_max_capacity(shared.limits.size(Limit::Handles));
         let memory = MemoryLimiter {
@@ -204,6 +206,7 @@ impl Guest {
         let wasi = wasi_context(
             &shared.grants,
             &output,
+            &log,
             shared.egress.variables(&shared.run.environment),
         );
         Self {
@@ -211,6 +214,7 @@ impl Guest {
             call: CallState::default(),
             memory,
             output,
+            log,
             slept: 0,
             wasi,
             table,
@@ -235,12 +239,13 @@ impl Guest {
 fn wasi_context(
     grants: &Grants,
     output: &OutputTail,
+    log: &GuestLog,
     variables: impl IntoIterator<Item = (String, String)>,
 ) -> WasiCtx {
     let mut builder = WasiCtxBuilder::new();
     builder
         .stdout(output.clone())
-        .stderr(output.clone())
+        .stderr(output.copying_to(log))
         .max_random_size(MAX_RANDOM);
     builder
         .allow_tcp(false)

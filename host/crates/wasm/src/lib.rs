@@ -25,6 +25,8 @@
 //! | What time does a component see without the clock grant? | `clock`, `linker` |
 //! | Which files can a component use? | `files`; `files/guard.rs` protects pravo's own |
 //! | How does a component's request get to `pravo-net`? | `net` |
+//! | What does a component learn if it opens a socket of its own? | `sockets` |
+//! | Where do a component's log and standard error go? | `log`, `tail` |
 //! | How is a crash or an exceeded limit reported? | `failure` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
@@ -54,6 +56,7 @@ mod pool;
 mod progress;
 mod provider;
 mod schema;
+mod sockets;
 mod tail;
 mod terraform;
 mod ticker;
@@ -74,3 +77,5 @@ pub use files::Protected;
 pub use files::Served;
 pub use limits::{Exceeded, Limit, LimitError, Limits};
 pub use manifest::{Inspection, LoadError, Manifest, WORLD, inspect};
+#[doc(hidden)]
+pub use sockets::{SOCKET_ADVICE, opens_sockets};

@@ -23,6 +23,7 @@ pub(crate) fn linker(engine: &Engine) -> wasmtime::Result<Linker<Guest>> {
     random::add_to_linker::<Guest, HasSelf<Guest>>(&mut linker, |guest| guest)?;
     wall_clock::add_to_linker::<Guest, HasSelf<Guest>>(&mut linker, |guest| guest)?;
     monotonic_clock::add_to_linker::<Guest, HasSelf<Guest>>(&mut linker, |guest| guest)?;
+    crate::sockets::note_attempts(&mut linker)?;
     linker.allow_shadowing(false);
     ProviderWorld::add_to_linker::<Guest, HasSelf<Guest>>(&mut linker, |guest| guest)?;
     Ok(linker)

@@ -95,8 +95,9 @@ pub enum LoadError {
     #[error(
         "the component imports {0}, which pravo does not offer: a provider may import the \
          interfaces pravo:provider/{{types,host,files}}@0.1, in world 0.2 also \
-         pravo:provider/{{http,project,tcp,transport,wait}}@0.2, and what a language's standard \
-         library needs (wasi: cli, io, clocks, random, filesystem, sockets and http, version 0.2)"
+         pravo:provider/{{checkpoint,http,project,tcp,transport,wait}}@0.2, and what a language's \
+         standard library needs (wasi: cli, io, clocks, random, filesystem, sockets and http, \
+         version 0.2)"
     )]
     Import(String),
     /// No longer returned: such an import is accepted, and calls to it are denied.

@@ -165,11 +165,9 @@ impl InstancePool {
         let bytes = config.clone();
         let run: GuestCall<ConfigureOutcome> = Box::new(move |ready| {
             Box::pin(async move {
-                ready
-                    .world
-                    .pravo_provider0_1_0_provider()
-                    .call_configure(ready.store, &bytes)
-                    .await
+                let provider = ready.world.pravo_provider0_1_0_provider();
+                let answer = provider.call_configure(&mut *ready.store, &bytes).await?;
+                Ok(crate::sockets::explained(answer, ready.store.data()))
             })
         });
         let outcome = self
@@ -314,7 +312,7 @@ impl InstancePool {
             .await
             .ok_or_else(|| limits.exceeded(Limit::WallClock));
         drop(ticking);
-        instance.store.data_mut().report_dropped_lines();
+        instance.store.data().log.finish_call();
 
         // From the outside in, the errors are the wall-clock limit, a panic in pravo, and the
         // failure of the guest's call.

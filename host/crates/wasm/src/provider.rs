@@ -358,7 +358,11 @@ fn wire_kind(kind: Kind) -> types::Kind {
 /// A call of the `provider` interface, with the store as its first argument.
 macro_rules! call {
     ($method:ident $(, $argument:expr)*) => {
-        Box::new(move |ready| Box::pin(async move { ready.world.pravo_provider0_1_0_provider().$method(ready.store $(, $argument)*).await }))
+        Box::new(move |ready| Box::pin(async move {
+            let provider = ready.world.pravo_provider0_1_0_provider();
+            let answer = provider.$method(&mut *ready.store $(, $argument)*).await?;
+            Ok(crate::sockets::explained(answer, ready.store.data()))
+        }))
     };
 }
 
@@ -367,7 +371,9 @@ macro_rules! call_configured {
     ($method:ident $(, $argument:expr)*) => {
         Box::new(move |ready| Box::pin(async move {
             let configured = ready.configured()?;
-            ready.world.pravo_provider0_1_0_provider().configured().$method(ready.store, configured $(, $argument)*).await
+            let provider = ready.world.pravo_provider0_1_0_provider().configured();
+            let answer = provider.$method(&mut *ready.store, configured $(, $argument)*).await?;
+            Ok(crate::sockets::explained(answer, ready.store.data()))
         }))
     };
 }

@@ -1,4 +1,5 @@
-//! Captures a guest's output. Only the end is kept, and it is shown if the guest crashes.
+//! Captures a guest's output. Only the end is kept, and it is shown if the guest crashes. Standard
+//! error also goes to the log.
 
 use std::collections::VecDeque;
 use std::pin::Pin;
@@ -10,6 +11,8 @@ use wasmtime_wasi::async_trait;
 use wasmtime_wasi::cli::{IsTerminal, StdoutStream};
 use wasmtime_wasi::p2::{OutputStream, Pollable, StreamResult};
 
+use crate::log::GuestLog;
+
 /// How many bytes are kept.
 const MAX_KEPT: usize = 16 << 10;
 
@@ -18,9 +21,21 @@ const MAX_WRITE: usize = 64 << 10;
 
 /// The end of what was printed to standard output and standard error.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct OutputTail(Arc<Mutex<VecDeque<u8>>>);
+pub(crate) struct OutputTail {
+    bytes: Arc<Mutex<VecDeque<u8>>>,
+    /// Set for the handle that stands for standard error.
+    log: Option<GuestLog>,
+}
 
 impl OutputTail {
+    /// A handle to the same buffer that also logs what is written through it.
+    pub(crate) fn copying_to(&self, log: &GuestLog) -> Self {
+        Self {
+            bytes: self.bytes.clone(),
+            log: Some(log.clone()),
+        }
+    }
+
     /// Returns the output so far and clears it.
     pub(crate) fn take(&self) -> String {
         let bytes: Vec<u8> = self.bytes().drain(..).collect();
@@ -29,10 +44,14 @@ impl OutputTail {
 
     fn bytes(&self) -> MutexGuard<'_, VecDeque<u8>> {
         // A panic cannot leave plain bytes inconsistent.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.bytes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn push(&self, printed: &[u8]) {
+        if let Some(log) = &self.log {
+            log.write_stderr(printed);
+        }
+
         let printed = printed
             .get(printed.len().saturating_sub(MAX_KEPT)..)
             .unwrap_or(printed);

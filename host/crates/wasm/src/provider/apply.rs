@@ -80,9 +80,10 @@ impl WasmProvider {
             Box::pin(async move {
                 let configured = ready.configured()?;
                 let provider = ready.world.pravo_provider0_1_0_provider().configured();
-                provider
-                    .call_apply(ready.store, configured, &name, &encoded)
-                    .await
+                let answer = provider
+                    .call_apply(&mut *ready.store, configured, &name, &encoded)
+                    .await?;
+                Ok(crate::sockets::explained(answer, ready.store.data()))
             })
         });
         let (answer, mut call) = self
