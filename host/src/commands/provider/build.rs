@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use pravo_authoring::Project;
-use pravo_diag::SourceMap;
+use pravo_diag::{Diagnostic, SourceMap};
 
 use super::scenarios::Release;
 use super::{inspect, scenarios};
@@ -12,7 +12,9 @@ use crate::context::CommandContext;
 use crate::exit::{Failure, Outcome};
 
 pub(super) async fn run(context: &CommandContext, directory: &Path) -> Outcome {
-    describe_component(context, &build(context, directory)?).await
+    let component = build(context, directory)?;
+    warn_about_sockets(context, &component);
+    describe_component(context, &component).await
 }
 
 /// Runs a project's own tests, builds its component, and runs its scenarios. `from` names an
@@ -30,6 +32,7 @@ pub(super) async fn test(
         None => None,
     };
     let component = project.test_and_build().map_err(Failure::of)?;
+    warn_about_sockets(context, &component);
     scenarios::run(
         context,
         &context.directory().join(directory),
@@ -45,6 +48,29 @@ fn build(context: &CommandContext, directory: &Path) -> Result<PathBuf, Failure>
     open_to_build(context, directory)?
         .build()
         .map_err(Failure::of)
+}
+
+/// Warns if a component has code that opens sockets, which the sandbox always denies. The native
+/// tests of a provider would not show that.
+fn warn_about_sockets(context: &CommandContext, component: &Path) {
+    // If the component cannot be read or used, the next step says why.
+    let Ok(bytes) = std::fs::read(component) else {
+        return;
+    };
+    let Ok(inspection) = pravo_wasm::inspect(&bytes, &pravo_wasm::Limits::default()) else {
+        return;
+    };
+    if !pravo_wasm::opens_sockets(&inspection) {
+        return;
+    }
+
+    let warning = Diagnostic::warning("provider.sockets", "the component opens sockets of its own")
+        .with_detail(
+            "The sandbox denies every socket with \"Permission denied\", whatever the provider's \
+             permissions are. They come from std::net, or from a crate such as ureq.",
+        )
+        .with_help(pravo_wasm::SOCKET_ADVICE);
+    context.terminal.report(&[warning], &SourceMap::default());
 }
 
 /// Opens a project, and warns if the build will not use this pravo's SDK.

@@ -8,6 +8,7 @@
 mod deletions;
 mod documents;
 mod faults;
+mod needs_advice;
 mod older_recordings;
 mod upgrade;
 mod values;
@@ -514,12 +515,12 @@ impl<'a> Scenario<'a> {
             self.name(stage),
             arguments.join(" ")
         );
-        let diagnostic = Diagnostic::error("provider.scenario", summary).with_detail(detail.trim());
-        if detail.contains("to the host's requests in $allow") {
-            return Failure::of(diagnostic.with_help(
-                "if the list is the provider's own, add the rule to its needs, so that users get it too",
-            ));
+        let diagnostic = Diagnostic::error("provider.scenario", summary);
+        if let Some(advice) = needs_advice::for_author(detail.trim()) {
+            return Failure::of(diagnostic.with_detail(advice.output).with_help(advice.help));
         }
+
+        let diagnostic = diagnostic.with_detail(detail.trim());
         let help = format!(
             "if the requests are new or have changed on purpose, run pravo provider test --record{}",
             self.earlier.map_or("", |_| " with the same --from")
