@@ -1,6 +1,18 @@
 //! Rust types that attributes can have.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod integers;
+mod options;
+#[cfg(any(
+    feature = "chrono",
+    feature = "jiff",
+    feature = "time",
+    feature = "url",
+    feature = "uuid"
+))]
+mod parsed;
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::hash::{BuildHasher, Hash};
 
 use pravo_model::schema::{AttributeKind, Nesting};
 use pravo_model::{Number, Path, PathStep, Type, Value};
@@ -8,6 +20,10 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 pub use crate::mismatch::Mismatch;
 use crate::object::Field;
+#[doc(hidden)]
+pub use crate::spelling::Spelling;
+#[doc(hidden)]
+pub use options::{AnyFieldType, FieldType, IsNewtype};
 
 /// An attribute value that may also be unset, or unknown until the apply.
 ///
@@ -92,21 +108,31 @@ pub struct Form {
     /// Whether a nested struct has an option that needs its fields to be reachable, such as a
     /// default.
     has_rules: bool,
+    /// Whether the innermost type has several spellings for one value, as a URL has. The SDK has to
+    /// reach such a field to keep its spelling.
+    has_spellings: bool,
     /// How many collections are wrapped around the innermost type.
     collections: usize,
 }
 
 impl Form {
+    const SCALAR: Self = Self {
+        is_object: false,
+        has_rules: false,
+        has_spellings: false,
+        collections: 0,
+    };
+
     pub const fn object(has_rules: bool) -> Self {
         Self {
             is_object: true,
             has_rules,
-            collections: 0,
+            ..Self::SCALAR
         }
     }
 
     pub const fn has_rules(self) -> bool {
-        self.has_rules
+        self.has_rules || self.has_spellings
     }
 
     pub const fn assert(self, is_block: bool) {
@@ -114,7 +140,8 @@ impl Form {
         assert!(
             is_nested || !self.has_rules,
             "#[pravo(…)] options do not work in a collection of collections: wrap the inner \
-             collection in a #[derive(Nested)] struct"
+             collection in a #[derive(Nested)] struct. The same goes for a struct that has a \
+             timestamp, a URL or a UUID"
         );
         assert!(
             is_nested || !is_block,
@@ -137,16 +164,18 @@ impl Form {
 /// [`Option`] can represent null. Other types are empty, zero or false if they have no value.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be the type of an attribute",
-    note = "use bool, i64, f64, Number, String, Value, a #[derive(Enum)] enum, a #[derive(Nested)] \
-            struct, or an Attr, Option, Vec, BTreeSet or BTreeMap of these"
+    note = "use bool, an integer, f64, Number, String, Value, a #[derive(Enum)] enum, a \
+            #[derive(Nested)] or #[derive(Newtype)] struct, or an Attr, Option, Vec, set or map of \
+            these",
+    note = "for timestamps, URLs and UUIDs, enable the feature chrono, time, jiff, url or uuid of \
+            pravo-sdk in Cargo.toml"
 )]
 pub trait AttributeValue: Sized {
     #[doc(hidden)]
-    const FORM: Form = Form {
-        is_object: false,
-        has_rules: false,
-        collections: 0,
-    };
+    const FORM: Form = Form::SCALAR;
+    /// How to compare the strings of the parsed type, such as a URL, that this type is or contains.
+    #[doc(hidden)]
+    const SPELLING: Option<Spelling> = None;
     /// The values of the enum that this type is or contains.
     #[doc(hidden)]
     const CHOICES: &'static [&'static str] = &[];
@@ -256,15 +285,60 @@ fn elements<T: AttributeValue>(value: &Value, wanted: &str) -> Result<Vec<T>, Mi
     let Some(elements) = value.as_list() else {
         return mismatch_error(value, wanted);
     };
-    let elements = elements.iter().zip(0..).map(|(value, index)| {
-        T::from_value(value).map_err(|error| error.below(PathStep::Index(index)))
-    });
-    elements.collect()
+
+    let mut converted = Vec::with_capacity(elements.len());
+    let mut first_unknown = None;
+    for (element, index) in elements.iter().zip(0..) {
+        match T::from_value(element) {
+            Ok(element) => converted.push(element),
+            Err(mismatch) => {
+                defer_if_unknown(mismatch, PathStep::Index(index), &mut first_unknown)?
+            }
+        }
+    }
+    first_unknown.map_or(Ok(converted), Err)
+}
+
+/// Converts the entries of a map into any collection of keys and values.
+fn entries<T: AttributeValue, M: Default + Extend<(String, T)>>(
+    value: &Value,
+) -> Result<M, Mismatch> {
+    let Some(entries) = value.as_map() else {
+        return mismatch_error(value, "a map");
+    };
+
+    let mut converted = M::default();
+    let mut first_unknown = None;
+    for (key, entry) in entries.iter() {
+        match T::from_value(entry) {
+            Ok(entry) => converted.extend([(key.to_string(), entry)]),
+            Err(mismatch) => {
+                defer_if_unknown(mismatch, PathStep::Key(key.clone()), &mut first_unknown)?;
+            }
+        }
+    }
+    first_unknown.map_or(Ok(converted), Err)
+}
+
+/// Handles an element of a collection that could not be converted. A wrong element fails at once.
+/// An unknown element is only remembered, so that it does not hide a wrong element that follows.
+fn defer_if_unknown(
+    mismatch: Mismatch,
+    step: PathStep,
+    first_unknown: &mut Option<Mismatch>,
+) -> Result<(), Mismatch> {
+    let mismatch = mismatch.below(step);
+    if !mismatch.unknown {
+        return Err(mismatch);
+    }
+    first_unknown.get_or_insert(mismatch);
+    Ok(())
 }
 
 impl<T: AttributeValue> AttributeValue for Vec<T> {
     const FORM: Form = T::FORM.collected();
     const CHOICES: &'static [&'static str] = T::CHOICES;
+    const SPELLING: Option<Spelling> = T::SPELLING;
     fn nested_fields() -> Vec<Field> {
         T::nested_fields()
     }
@@ -282,6 +356,7 @@ impl<T: AttributeValue> AttributeValue for Vec<T> {
 impl<T: AttributeValue + Ord> AttributeValue for BTreeSet<T> {
     const FORM: Form = T::FORM.collected();
     const CHOICES: &'static [&'static str] = T::CHOICES;
+    const SPELLING: Option<Spelling> = T::SPELLING;
     fn nested_fields() -> Vec<Field> {
         T::nested_fields()
     }
@@ -299,6 +374,7 @@ impl<T: AttributeValue + Ord> AttributeValue for BTreeSet<T> {
 impl<T: AttributeValue> AttributeValue for BTreeMap<String, T> {
     const FORM: Form = T::FORM.collected();
     const CHOICES: &'static [&'static str] = T::CHOICES;
+    const SPELLING: Option<Spelling> = T::SPELLING;
     fn nested_fields() -> Vec<Field> {
         T::nested_fields()
     }
@@ -306,15 +382,7 @@ impl<T: AttributeValue> AttributeValue for BTreeMap<String, T> {
         collection(T::kind(), Nesting::Map, Type::Map)
     }
     fn from_value(value: &Value) -> Result<Self, Mismatch> {
-        let Some(entries) = value.as_map() else {
-            return mismatch_error(value, "a map");
-        };
-        let entries = entries.iter().map(|(key, value)| {
-            let value =
-                T::from_value(value).map_err(|error| error.below(PathStep::Key(key.clone())))?;
-            Ok((key.to_string(), value))
-        });
-        entries.collect()
+        entries(value)
     }
     fn to_value(&self) -> Value {
         Value::Map(
@@ -325,9 +393,55 @@ impl<T: AttributeValue> AttributeValue for BTreeMap<String, T> {
     }
 }
 
+/// The value has its elements in order, whatever the order of the set.
+impl<T, S> AttributeValue for HashSet<T, S>
+where
+    T: AttributeValue + Eq + Hash,
+    S: BuildHasher + Default,
+{
+    const FORM: Form = T::FORM.collected();
+    const CHOICES: &'static [&'static str] = T::CHOICES;
+    const SPELLING: Option<Spelling> = T::SPELLING;
+    fn nested_fields() -> Vec<Field> {
+        T::nested_fields()
+    }
+    fn kind() -> AttributeKind {
+        collection(T::kind(), Nesting::Set, Type::Set)
+    }
+    fn from_value(value: &Value) -> Result<Self, Mismatch> {
+        Ok(elements(value, "a set")?.into_iter().collect())
+    }
+    fn to_value(&self) -> Value {
+        Value::set(self.iter().map(T::to_value).collect())
+    }
+}
+
+/// The value has its entries in the order of their keys, whatever the order of the map.
+impl<T: AttributeValue, S: BuildHasher + Default> AttributeValue for HashMap<String, T, S> {
+    const FORM: Form = T::FORM.collected();
+    const CHOICES: &'static [&'static str] = T::CHOICES;
+    const SPELLING: Option<Spelling> = T::SPELLING;
+    fn nested_fields() -> Vec<Field> {
+        T::nested_fields()
+    }
+    fn kind() -> AttributeKind {
+        collection(T::kind(), Nesting::Map, Type::Map)
+    }
+    fn from_value(value: &Value) -> Result<Self, Mismatch> {
+        entries(value)
+    }
+    fn to_value(&self) -> Value {
+        let entries = self
+            .iter()
+            .map(|(key, value)| (key.into(), value.to_value()));
+        Value::Map(entries.collect())
+    }
+}
+
 impl<T: AttributeValue> AttributeValue for Option<T> {
     const FORM: Form = T::FORM;
     const CHOICES: &'static [&'static str] = T::CHOICES;
+    const SPELLING: Option<Spelling> = T::SPELLING;
     fn nested_fields() -> Vec<Field> {
         T::nested_fields()
     }
@@ -349,6 +463,7 @@ impl<T: AttributeValue> AttributeValue for Option<T> {
 impl<T: AttributeValue> AttributeValue for Attr<T> {
     const FORM: Form = T::FORM;
     const CHOICES: &'static [&'static str] = T::CHOICES;
+    const SPELLING: Option<Spelling> = T::SPELLING;
     fn nested_fields() -> Vec<Field> {
         T::nested_fields()
     }

@@ -1,7 +1,10 @@
 //! Errors and warnings that a provider reports, each with the attribute that it concerns.
 
+#[cfg(feature = "anyhow")]
+mod from_anyhow;
+
 use std::error::Error;
-use std::fmt::Display;
+use std::fmt::{self, Display};
 
 use pravo_model::Path;
 #[doc(hidden)]
@@ -80,6 +83,25 @@ impl Diagnostics {
     }
 }
 
+/// One line for each diagnostic.
+impl Display for Diagnostics {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (index, diagnostic) in self.0.iter().enumerate() {
+            if index > 0 {
+                f.write_str("\n")?;
+            }
+            f.write_str(&diagnostic.summary)?;
+            if !diagnostic.detail.is_empty() {
+                write!(f, ": {}", diagnostic.detail)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Lets a function that returns another error type, such as `anyhow`'s, use `?` on the SDK's results.
+impl Error for Diagnostics {}
+
 impl From<Diagnostic> for Diagnostics {
     fn from(diagnostic: Diagnostic) -> Self {
         Self(vec![diagnostic])
@@ -127,6 +149,23 @@ from_errors!(
     std::str::Utf8Error,
     std::string::FromUtf8Error
 );
+
+/// No type implements this trait. Through the implementation below, the compiler names it and shows
+/// its notes when `?` meets an error that cannot be converted.
+#[doc(hidden)]
+#[diagnostic::on_unimplemented(
+    message = "`?` cannot turn `{Self}` into a provider's error",
+    note = "import `pravo_sdk::OrError`, and write `.or_error(\"What failed\")?`",
+    note = "for `anyhow::Error`, enable the feature anyhow of pravo-sdk in Cargo.toml"
+)]
+pub trait ConvertibleError: Display {}
+
+#[doc(hidden)]
+impl<E: ConvertibleError> From<E> for Diagnostics {
+    fn from(error: E) -> Self {
+        Diagnostic::error(error.to_string(), "").into()
+    }
+}
 
 /// Lets `?` pass on any error.
 pub trait OrError<T> {

@@ -1,6 +1,11 @@
 //! Host services other than files and HTTP. In native tests, log lines go to standard error and
 //! pauses take no time.
 
+#[cfg(feature = "log")]
+pub(crate) mod log_records;
+#[cfg(feature = "tracing")]
+pub(crate) mod tracing_events;
+
 use std::time::Duration;
 
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Result};

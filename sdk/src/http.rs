@@ -14,6 +14,8 @@
 //! }
 //! ```
 
+#[cfg(feature = "http")]
+mod convert;
 mod error;
 mod json;
 #[cfg(not(target_arch = "wasm32"))]
@@ -25,6 +27,8 @@ pub(crate) mod wit;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
+#[cfg(feature = "http")]
+pub use convert::send;
 pub use error::{Error, ErrorCode, Result};
 #[cfg(not(target_arch = "wasm32"))]
 use native as backend;

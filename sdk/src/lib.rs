@@ -126,6 +126,7 @@ pub mod provider;
 mod registered;
 pub mod resource;
 mod rounding;
+mod spelling;
 pub mod tcp;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod testing;
@@ -142,7 +143,7 @@ pub use list::{List, Listed};
 pub use object::{Change, Field, Object};
 pub use pravo_model::{Entries, Number, Path, PathStep, Type, Value, codec, schema};
 pub use pravo_sdk_macros::{
-    Attributes, Configuration, DataSource, Enum, Ephemeral, Nested, Resource, function,
+    Attributes, Configuration, DataSource, Enum, Ephemeral, Nested, Newtype, Resource, function,
 };
 pub use provider::{Provider, Server};
 pub use resource::{Context, DataSource, Ephemeral, Opened, Plan, Resource};

@@ -98,8 +98,11 @@ pub(crate) fn counterparts<'v>(
     }
 
     let key = |element: &Value| {
-        without_fields(fields, element, |field| {
-            field.is_computed_by_provider() || field.attribute.write_only
+        rewrite_fields(fields, element, &Value::Null, &|field, object, _| {
+            if field.is_computed_by_provider() || field.attribute.write_only {
+                return Some(Value::Null);
+            }
+            field.normalized(field.value_in(object))
         })
     };
     let mut unused: BTreeMap<Value, Vec<&Value>> = BTreeMap::new();
@@ -117,11 +120,17 @@ pub(crate) fn counterparts<'v>(
     });
     for (element, found) in waiting {
         let agrees = |other: &&Value| {
-            let mut pairs = fields
+            let mut computed = fields
                 .iter()
-                .filter(|field| field.is_computed_by_provider())
-                .map(|field| (field.value_in(element), field.value_in(other)));
-            pairs.all(|(own, other)| own.is_null() || other.is_null() || own == other)
+                .filter(|field| field.is_computed_by_provider());
+            computed.all(|field| {
+                let own = field.value_in(element);
+                let other = field.value_in(other);
+                own.is_null()
+                    || other.is_null()
+                    || own == other
+                    || (field.has_spellings() && field.are_equivalent(own, other))
+            })
         };
         if let Some(candidates) = unused.get_mut(&key(element))
             && let Some(index) = candidates.iter().position(agrees)
@@ -165,16 +174,19 @@ pub(crate) fn with_defaults(fields: &[Field], config: &Value) -> Value {
     })
 }
 
-/// Returns `object` with the values of `earlier` wherever a field's `equivalent` function says that
-/// the two mean the same.
+/// Returns `object` with the values of `earlier` wherever the two mean the same, by a field's type
+/// or its `equivalent` function.
 pub(crate) fn keep_equivalent_spelling(fields: &[Field], object: Value, earlier: &Value) -> Value {
-    if !any_field(fields, |field| field.equivalence.is_some()) {
+    if !any_field(fields, Field::has_equivalent_values) {
         return object;
     }
     rewrite_fields(fields, &object, earlier, &|field, object, earlier| {
-        let is_equivalent = field.equivalence.as_ref()?;
-        is_equivalent(field.value_in(object), field.value_in(earlier))
-            .then(|| field.value_in(earlier).clone())
+        let earlier = field.value_in(earlier);
+        if field.are_equivalent(field.value_in(object), earlier) {
+            Some(earlier.clone())
+        } else {
+            None
+        }
     })
 }
 

@@ -194,6 +194,11 @@ impl<C: 'static> Provider<C> {
 
     /// Converts the provider to the form that the host calls.
     pub fn serve(self) -> Server {
+        #[cfg(feature = "log")]
+        crate::host::log_records::forward();
+        #[cfg(feature = "tracing")]
+        crate::host::tracing_events::forward();
+
         self.server
     }
 }

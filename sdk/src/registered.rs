@@ -15,7 +15,7 @@ use pravo_model::{Path, Type, Value};
 
 use crate::attribute::Mismatch;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
-use crate::nested::{any_field, rewrite_fields, with_defaults};
+use crate::nested::{any_field, keep_equivalent_spelling, rewrite_fields, with_defaults};
 use crate::object::{Field, Object, block, check_fields, with_implied_defaults};
 use crate::resource::{Context, DataSource, Ephemeral};
 pub(crate) use list::RegisteredList;
@@ -46,6 +46,8 @@ pub(crate) struct Registered<T> {
     needs_substitutes: bool,
     /// Whether `plan_reads` keeps a field from the planning hooks.
     has_blanks: bool,
+    /// Whether a field is a timestamp, a URL or a UUID, whose spelling the struct does not keep.
+    has_spellings: bool,
     object: PhantomData<T>,
 }
 
@@ -77,6 +79,7 @@ impl<T: Object> Registered<T> {
         let needs_substitutes =
             any_field(&fields, |field| lacks_null(field) || lacks_unknown(field));
         let has_blanks = any_field(&fields, |field| field.blank.is_some());
+        let has_spellings = any_field(&fields, Field::has_spellings);
         (
             Self {
                 fields,
@@ -84,6 +87,7 @@ impl<T: Object> Registered<T> {
                 has_write_only,
                 needs_substitutes,
                 has_blanks,
+                has_spellings,
                 object: PhantomData,
             },
             schema,
@@ -128,6 +132,20 @@ impl<T: Object> Registered<T> {
         Ok(self.decode(&with_defaults(&self.fields, config))?)
     }
 
+    /// Gives the timestamps, URLs and UUIDs in `encoded` back the spelling that they had in
+    /// `original`, before they were decoded as the struct.
+    fn restore_spellings(&self, encoded: Value, original: &Value) -> Value {
+        if !self.has_spellings {
+            return encoded;
+        }
+        keep_equivalent_spelling(&self.fields, encoded, original)
+    }
+
+    /// Encodes the result of a data source or an ephemeral, which has to repeat the configuration.
+    fn encode_result(&self, result: &T, config: &Value) -> Value {
+        self.restore_spellings(result.to_value(), config)
+    }
+
     pub(crate) fn check_fields(&self, config: &Value) -> Diagnostics {
         let mut diagnostics = Diagnostics::default();
         check_fields(&self.fields, config, &Path::root(), &mut diagnostics);
@@ -140,7 +158,8 @@ impl<T: Object> Registered<T> {
         let mut diagnostics = self.check_fields(config);
         match self.decode(config) {
             Ok(typed) => validate_struct(&typed, &mut diagnostics),
-            Err(mismatch) if mismatch.unknown => {}
+            // If a field's value is unsuitable, the field's check has already said so.
+            Err(mismatch) if mismatch.unknown || diagnostics.has_errors() => {}
             Err(mismatch) => diagnostics.0.extend(Diagnostics::from(mismatch).0),
         }
         diagnostics
@@ -201,7 +220,7 @@ impl<D: DataSource> AnyDataSource for Registered<D> {
         run_with_context(
             configuration,
             |context| D::read(self.decode_config(config)?, context),
-            |object: D| object.to_value(),
+            |object: D| self.encode_result(&object, config),
             |value| value,
         )
     }
@@ -221,7 +240,7 @@ impl<E: Ephemeral> AnyEphemeral for Registered<E> {
             configuration,
             |context| E::open(self.decode_config(config)?, context),
             |opened| OpenedEphemeral {
-                value: opened.value.to_value(),
+                value: self.encode_result(&opened.value, config),
                 private: opened.private,
                 renew_after: opened.renew_after,
             },

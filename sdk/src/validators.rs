@@ -1,7 +1,7 @@
 //! Checks of configured attributes, for `#[pravo(validate = …)]`.
 
 use std::cell::LazyCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::fmt::{Debug, Display};
 use std::ops::{Bound, RangeBounds};
 
@@ -71,7 +71,11 @@ macro_rules! bare {
     )*};
 }
 
-bare!([] bool, [] i64, [] Number, [] String, [] Value, [T] Vec<T>, [T] BTreeSet<T>, [T] BTreeMap<String, T>, [T: Object] T);
+bare!([] bool, [] f64, [] Number, [] String, [] Value, [T: Object] T);
+bare!([] i8, [] i16, [] i32, [] i64, [] i128, [] isize);
+bare!([] u8, [] u16, [] u32, [] u64, [] u128, [] usize);
+bare!([T] Vec<T>, [T] BTreeSet<T>, [T] BTreeMap<String, T>);
+bare!([T, S] HashSet<T, S>, [T, S] HashMap<String, T, S>);
 
 /// Requires a value of at most `largest`.
 pub fn at_most<T: PartialOrd + Display>(largest: T) -> impl Fn(&T) -> Result<(), Problem> {
@@ -192,6 +196,21 @@ impl<T: AttributeValue> Measured for BTreeSet<T> {
 }
 
 impl<T> Measured for BTreeMap<String, T> {
+    fn length(&self) -> Option<usize> {
+        Some(self.len())
+    }
+}
+
+impl<T: AttributeValue, S> Measured for HashSet<T, S> {
+    fn length(&self) -> Option<usize> {
+        // Unknown elements may turn out equal or different.
+        self.iter()
+            .all(|element| element.to_value().is_wholly_known())
+            .then_some(self.len())
+    }
+}
+
+impl<T, S> Measured for HashMap<String, T, S> {
     fn length(&self) -> Option<usize> {
         Some(self.len())
     }

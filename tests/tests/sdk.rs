@@ -1,5 +1,7 @@
 //! The SDK's hooks in the real sandbox, and what its macros refuse to compile.
 
+mod common_crates;
+
 use std::process::Command;
 
 use pravo_tests::support::guest;
@@ -202,6 +204,16 @@ const MISTAKES: &[(&str, &str, &str)] = &[
         "Resource",
         "struct S { #[pravo(required, identity, equivalent = |a, b| a == b)] a: i64 }",
         "error: `identity` and `equivalent` are mutually exclusive",
+    ),
+    (
+        "Newtype",
+        "struct S(u8, u8);",
+        "error: a newtype is a struct with one field",
+    ),
+    (
+        "Clone",
+        "struct S; fn f(e: std::char::ParseCharError) -> Result<()> { Err(e)? }",
+        "error[E0277]",
     ),
     (
         "DataSource",

@@ -148,6 +148,7 @@ impl FieldOptions {
     /// Generates the calls to `Field`'s builder methods.
     pub fn builder_calls(&self, field: &Field) -> Result<TokenStream, Error> {
         let field_type = &field.ty;
+        let adapter = quote!(::pravo_sdk::attribute::FieldType::<#field_type>);
         let call = |(word, value): &(Ident, Option<Expr>)| match (word.to_string().as_str(), value)
         {
             (
@@ -156,10 +157,12 @@ impl FieldOptions {
                 None,
             ) => Ok(quote!(.#word())),
             ("replace", Some(decide)) => Ok(quote!(.replace_if(#decide))),
-            ("default", Some(default)) => Ok(
-                quote!(.default_value(&<#field_type as ::core::convert::From<_>>::from(#default))),
-            ),
-            ("validate", Some(check)) => Ok(quote!(.validate::<#field_type, _>(#check))),
+            ("default", Some(default)) => {
+                Ok(quote!(.default_value(&#adapter::default_value(#default))))
+            }
+            ("validate", Some(check)) => {
+                Ok(quote!(.validate::<#field_type, _>(#adapter::check(#check))))
+            }
             ("equivalent", Some(compare)) => Ok(quote!(.equivalent::<#field_type>(#compare))),
             ("rename", Some(_)) if self.new_name().is_some() => Ok(TokenStream::new()),
             ("deprecated", Some(reason)) => Ok(quote!(.deprecated(#reason))),

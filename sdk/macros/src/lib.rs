@@ -7,6 +7,7 @@ mod enumeration;
 mod field_options;
 mod function;
 mod manifest;
+mod newtype;
 mod object;
 mod struct_options;
 
@@ -55,6 +56,14 @@ pub fn nested(input: TokenStream) -> TokenStream {
 #[proc_macro_derive(Enum, attributes(pravo))]
 pub fn enumeration(input: TokenStream) -> TokenStream {
     enumeration::derive(&parse_macro_input!(input as DeriveInput))
+        .unwrap_or_else(syn::Error::into_compile_error)
+        .into()
+}
+
+/// Makes a struct with one field an attribute of that field's type, such as `struct Port(u16);`.
+#[proc_macro_derive(Newtype)]
+pub fn newtype(input: TokenStream) -> TokenStream {
+    newtype::derive(&parse_macro_input!(input as DeriveInput))
         .unwrap_or_else(syn::Error::into_compile_error)
         .into()
 }

@@ -3,7 +3,7 @@
 use pravo_model::schema::{Attribute, AttributeKind, Nesting};
 use pravo_model::{Entries, Path, PathStep, Type, Value};
 
-use crate::attribute::AttributeValue;
+use crate::attribute::{AttributeValue, Mismatch, Spelling};
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics};
 use crate::validators::Problem;
 
@@ -63,7 +63,19 @@ pub struct Field {
     pub(crate) blank: Option<Value>,
     pub(super) is_block: bool,
     checks: Vec<Check>,
-    pub(crate) equivalence: Option<Comparison>,
+    /// Checks that the Rust type can represent a value.
+    check_type: fn(&Value) -> Result<(), Mismatch>,
+    equivalence: Option<Comparison>,
+    /// Set if the attribute is or contains timestamps, URLs or UUIDs.
+    spelling: Option<FieldSpelling>,
+}
+
+/// What a field of a parsed type needs to compare its values.
+#[derive(Clone, Copy)]
+struct FieldSpelling {
+    of_type: Spelling,
+    /// [`Spelling::normalized`]. As a pointer, it is linked only if a provider has such a field.
+    normalize: fn(Spelling, &Value, &Type) -> Value,
 }
 
 impl Field {
@@ -71,7 +83,8 @@ impl Field {
     pub fn new<T: AttributeValue>(name: &'static str) -> Self {
         let attribute = Attribute::new(T::kind());
         let nested = with_implied_defaults(T::nested_fields());
-        let holds = |value: &Value| T::from_value(value).is_ok();
+        let check_type: fn(&Value) -> Result<(), Mismatch> = |value| T::from_value(value).map(drop);
+        let holds = |value: &Value| check_type(value).is_ok();
         let holds_null = holds(&Value::Null);
         let empty = if holds_null {
             None
@@ -79,6 +92,15 @@ impl Field {
             Some(empty_value(&attribute.value_type(), &nested)).filter(holds)
         };
         let holds_unknown = holds(&Value::Unknown);
+        let spelling = const {
+            match T::SPELLING {
+                Some(of_type) => Some(FieldSpelling {
+                    of_type,
+                    normalize: Spelling::normalized,
+                }),
+                None => None,
+            }
+        };
         Self {
             name,
             attribute,
@@ -96,7 +118,9 @@ impl Field {
             blank: None,
             is_block: false,
             checks: Vec::new(),
+            check_type,
             equivalence: None,
+            spelling,
         }
     }
 
@@ -117,7 +141,7 @@ impl Field {
             self.blank = if self.holds_null {
                 Some(Value::Null)
             } else {
-                self.empty.clone()
+                self.empty.clone().or_else(|| self.placeholder())
             };
         }
         self
@@ -264,6 +288,44 @@ impl Field {
         self
     }
 
+    /// Whether different values of the attribute can mean the same.
+    pub(crate) fn has_equivalent_values(&self) -> bool {
+        self.equivalence.is_some() || self.has_spellings()
+    }
+
+    /// Whether the attribute is or contains timestamps, URLs or UUIDs.
+    pub(crate) fn has_spellings(&self) -> bool {
+        self.spelling.is_some()
+    }
+
+    /// Whether two values of the attribute mean the same, by its type or its `equivalent` function.
+    pub(crate) fn are_equivalent(&self, one: &Value, other: &Value) -> bool {
+        if let Some(normalized) = self.normalized(one)
+            && one.is_wholly_known()
+            && Some(normalized) == self.normalized(other)
+        {
+            return true;
+        }
+        self.equivalence
+            .as_ref()
+            .is_some_and(|compare| compare(one, other))
+    }
+
+    /// A value of the attribute in its normal spelling. `None` if its type has only one spelling.
+    pub(crate) fn normalized(&self, value: &Value) -> Option<Value> {
+        let FieldSpelling { of_type, normalize } = self.spelling?;
+        Some(normalize(of_type, value, &self.attribute.value_type()))
+    }
+
+    /// A substitute for the value of a bare timestamp, URL or UUID, which has no empty value.
+    fn placeholder(&self) -> Option<Value> {
+        let placeholder = Value::from(self.spelling?.of_type.placeholder);
+        if self.holds_null || (self.check_type)(&placeholder).is_err() {
+            return None;
+        }
+        Some(placeholder)
+    }
+
     /// This field's value in an object.
     pub(crate) fn value_in<'v>(&self, object: &'v Value) -> &'v Value {
         object.attribute(self.name)
@@ -282,11 +344,46 @@ impl Field {
         self.attribute.computed && self.default.is_none()
     }
 
+    /// Why a configured value does not suit the field's type, if that is already certain.
+    fn mismatch(&self, value: &Value) -> Option<Mismatch> {
+        // The fields of a nested struct are checked one by one, and `Value` accepts anything.
+        if matches!(
+            self.attribute.kind,
+            AttributeKind::Nested(..) | AttributeKind::Type(Type::Dynamic)
+        ) {
+            return None;
+        }
+        if let Err(mismatch) = (self.check_type)(value)
+            && !mismatch.unknown
+        {
+            return Some(mismatch);
+        }
+
+        // pravo compares identities as they are written. It would take two spellings for two
+        // objects, and could delete one of them while it keeps the other.
+        if self.identifies
+            && let Some(Value::String(normal)) = self.normalized(value)
+            && value.as_str() != Some(&normal)
+        {
+            return Some(Mismatch::wrong(format!(
+                "this attribute identifies the object, so it must be written as {normal:?}"
+            )));
+        }
+        None
+    }
+
+    /// Checks the configured value against the field's type and its `validate` options.
     fn check(&self, value: &Value, parent: &Path, diagnostics: &mut Diagnostics) {
         if value.is_null() || value.is_unknown() {
             return;
         }
         let path = parent.then(PathStep::Attribute(self.name.into()));
+        if let Some(mut mismatch) = self.mismatch(value) {
+            mismatch.path.0.splice(..0, path.0);
+            diagnostics.0.extend(Diagnostics::from(mismatch).0);
+            return;
+        }
+
         for problem in self.checks.iter().filter_map(|check| check(value).err()) {
             diagnostics.push(Diagnostic::error(problem.summary, problem.detail).at(path.clone()));
         }
@@ -333,7 +430,8 @@ fn empty_value(kind: &Type, nested: &[Field]) -> Value {
 }
 
 /// Applies what the options imply: an optional attribute whose Rust type cannot represent null
-/// defaults to the empty value.
+/// defaults to the empty value, and a computed one starts with a placeholder if it has no empty
+/// value.
 pub(crate) fn with_implied_defaults(mut fields: Vec<Field>) -> Vec<Field> {
     for field in &mut fields {
         let Attribute {
@@ -345,6 +443,9 @@ pub(crate) fn with_implied_defaults(mut fields: Vec<Field>) -> Vec<Field> {
         if optional && !computed && !write_only && !field.is_block && field.empty.is_some() {
             field.default = field.empty.clone();
             field.attribute.computed = true;
+        }
+        if computed && !optional && field.empty.is_none() {
+            field.empty = field.placeholder();
         }
     }
     fields
@@ -358,10 +459,7 @@ pub(crate) fn check_fields(
     path: &Path,
     diagnostics: &mut Diagnostics,
 ) {
-    for field in fields
-        .iter()
-        .filter(|field| !field.checks.is_empty() || !field.nested.is_empty())
-    {
+    for field in fields {
         field.check(field.value_in(config), path, diagnostics);
     }
 }

@@ -86,8 +86,10 @@ impl<R: Resource> Registered<R> {
         draft.object = plan_from_schema(&self.fields, request);
         match self.typed_plan(request, &draft.object) {
             Ok(mut plan) => {
-                let may_differ =
-                    self.needs_substitutes || self.has_blanks || !request.config.is_wholly_known();
+                let may_differ = self.needs_substitutes
+                    || self.has_blanks
+                    || self.has_spellings
+                    || !request.config.is_wholly_known();
                 draft.seen = may_differ.then(|| plan.planned.to_value());
 
                 // A check needs the real values, so it is deferred until the apply if the struct
@@ -155,12 +157,13 @@ impl<R: Resource> Registered<R> {
 
         let mut requires_replace = Vec::new();
         if let Some(plan) = plan {
-            planned = match seen {
+            let with_changes = match seen {
                 Some(seen) => {
                     apply_hook_changes(&self.fields, &planned, &seen, plan.planned.to_value())
                 }
                 None => plan.planned.to_value(),
             };
+            planned = self.restore_spellings(with_changes, &planned);
             if self.has_write_only {
                 planned =
                     without_fields(&self.fields, &planned, |field| field.attribute.write_only);

@@ -1,5 +1,7 @@
 //! Tests that use the SDK as a provider author would.
 
+mod common_crates;
+mod common_types;
 mod defaults;
 mod examples;
 mod harness;

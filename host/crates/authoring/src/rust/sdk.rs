@@ -10,7 +10,10 @@ use crate::embedded::{self, ProjectFile};
 use crate::wit;
 
 /// The SDK and the crates that it is built from.
-const CRATES: [&str; 3] = ["sdk", "sdk/macros", "host/crates/model"];
+const CRATES: [&str; 3] = ["sdk", "sdk/macros", MODEL];
+
+/// The crate that the SDK shares with the host.
+const MODEL: &str = "host/crates/model";
 
 /// Returns the files of the Rust SDK's copy: the WIT files, and each crate's manifest and sources.
 pub(super) fn files() -> Result<Vec<ProjectFile>, Diagnostic> {
@@ -49,7 +52,9 @@ fn manifest(path: &str) -> Option<Table> {
 fn standalone(mut manifest: Table, workspace: &Value, directory: &str) -> Option<Table> {
     manifest.remove("lints");
     manifest.remove("dev-dependencies");
-    remove_optional_dependencies(&mut manifest)?;
+    if directory == MODEL {
+        remove_optional_dependencies(&mut manifest)?;
+    }
     for (key, value) in manifest
         .get_mut("package")?
         .as_table_mut()?
@@ -128,6 +133,7 @@ mod tests {
                 .all(|manifest| !manifest.text().contains("workspace"))
         );
         assert!(manifests[0].text().contains(r#"path = "../sdk/macros""#));
+        assert!(manifests[0].text().contains(r#"url = ["dep:url"]"#));
         assert!(
             files
                 .iter()
@@ -141,7 +147,7 @@ mod tests {
             for unwanted in [
                 "#[test]",
                 "#[cfg(test)]",
-                "#[cfg(feature",
+                "#[cfg(feature = \"host\")]",
                 "pravo_diag",
                 "async_trait",
             ] {
