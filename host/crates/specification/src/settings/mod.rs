@@ -143,7 +143,9 @@ impl SettingsReader<'_> {
                 }
                 ("refresh" | "pravo", _) => self.mistyped(path, "string", tree),
                 ("parallelism", _) => self.mistyped(path, "number", tree),
-                ("refresh_all" | "gateway", _) => self.mistyped(path, "bool", tree),
+                ("refresh_all" | "gateway" | "strict_plans", _) => {
+                    self.mistyped(path, "bool", tree)
+                }
                 ("roots", _) => self.mistyped(path, "struct", tree),
                 _ => {}
             }
@@ -210,6 +212,10 @@ mod tests {
             (
                 r#"parallelism: "4""#,
                 "$settings.parallelism must be a number, not a string",
+            ),
+            (
+                r#"strict_plans: "true""#,
+                "$settings.strict_plans must be a bool, not a string",
             ),
             (
                 "parallelism: 0",
