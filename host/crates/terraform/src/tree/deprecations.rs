@@ -18,12 +18,15 @@ pub(super) fn warnings(top: &Tree) -> Vec<Diagnostic> {
     let mut pending = vec![top];
     let mut seen = HashSet::new();
     while let Some(tree) = pending.pop() {
-        let calls = tree.module.calls.values().zip(tree.children.values());
-        pending.extend(
-            calls
-                .filter(|(call, _)| !call.ignores_nested_deprecations)
-                .map(|(_, child)| &**child),
-        );
+        for (name, call) in &tree.module.calls {
+            // A call has no child if its module could not be read.
+            if !call.ignores_nested_deprecations
+                && let Some(child) = tree.children.get(name)
+            {
+                pending.push(child);
+            }
+        }
+
         let mut outputs = tree
             .children
             .values()

@@ -271,6 +271,25 @@ fn a_reference_to_a_deprecated_output_is_a_warning() {
 }
 
 #[test]
+fn an_unreadable_module_does_not_shift_which_deprecations_are_ignored() {
+    let main = "module \"a\" { source = \"./missing\" }\n\
+                module \"m\" {\nsource = \"./m\"\nignore_nested_deprecations = true\n}";
+    let outer = "module \"a\" { source = \"./a\" }\nlocals { a = module.a.old }";
+    let inner = "output \"old\" {\nvalue = 1\ndeprecated = \"use new\"\n}";
+    let files = [
+        ("main.tf", main),
+        ("m/main.tf", outer),
+        ("m/a/main.tf", inner),
+    ];
+    let mut options = Options::default();
+    options.for_reading_state();
+
+    let read = read_with(&files, &options);
+    assert!(read.tree.is_some(), "{}", read.shown);
+    assert!(!read.shown.contains("use new"), "{}", read.shown);
+}
+
+#[test]
 fn one_of_two_twins_is_read() {
     let files = [
         ("main.tf", "locals { tf = 1 }"),
