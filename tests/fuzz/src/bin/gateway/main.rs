@@ -2,34 +2,21 @@
 //! the parser. Nothing here opens a socket.
 #![no_main]
 
-// `stand_ins` has the two functions that the proxy needs from it.
-extern crate self as aws_lc_rs;
-
-#[path = "../../../../../host/crates/net/src/gateway/dns.rs"]
-mod dns;
-mod egress;
-#[allow(dead_code)]
-#[path = "../../../../../host/crates/net/src/gateway/names.rs"]
-mod names;
-#[allow(dead_code)]
-#[path = "../../../../../host/crates/net/src/gateway/proxy.rs"]
-mod proxy;
 mod requests;
-mod stand_ins;
+mod streams;
 
-use std::io::Cursor;
 use std::sync::LazyLock;
 
 use libfuzzer_sys::{Corpus, fuzz_target};
 use pravo_model::capability::{Host, ReadRule};
+use pravo_net::gateway::fuzzing::{NameTable, admit_proxy_client, answer_dns, serve_dns};
 use simple_dns::Packet;
 use tokio::runtime::{Builder, Runtime};
 
-use egress::streams;
-use names::Names;
-use stand_ins::*;
-
 const PASSWORD: &str = "password";
+
+/// `pravo:password` in base64, as a client sends it. `seeds.py` has the same text.
+const LOGIN_TOKEN: &str = "cHJhdm86cGFzc3dvcmQ=";
 
 static RUNTIME: LazyLock<Runtime> =
     LazyLock::new(|| Builder::new_current_thread().enable_time().build().unwrap());
@@ -41,51 +28,52 @@ fn check(input: &[u8]) {
         return;
     };
     let text = &*String::from_utf8_lossy(bytes);
-    let client = || tokio::io::join(Cursor::new(bytes.to_vec()), tokio::io::sink());
-    let gateway = || Gateway {
-        names: Names::new("search corp.example", "", ""),
-        proxy: proxy::ProxyLogin::new().unwrap(),
-        has_password: text.contains(PASSWORD),
-    };
+    let names = || NameTable::new("search corp.example", "", "");
     match parser {
-        b'd' => drop(gateway().answer(bytes)),
-        b't' => drop(RUNTIME.block_on(gateway().serve_dns(client()))),
-        b'p' => RUNTIME.block_on(gateway().serve_proxy_client(client())),
+        b'd' => drop(check_dns_query(&names(), bytes)),
+        b't' => {
+            let names = names();
+            RUNTIME.block_on(serve_dns(bytes, |query| check_dns_query(&names, query)));
+        }
+        b'p' => check_proxy_request(bytes),
         b'n' => check_names(text),
         b's' => streams::check(bytes),
         _ => drop(requests::check(bytes)),
     }
 }
 
-impl Gateway {
-    /// A reply repeats the question, and its address leads back to the name.
-    fn answer(&self, query: &[u8]) -> Option<Vec<u8>> {
-        let is_unknown = |name: &str| name.ends_with(".invalid");
-        let reply = dns::answer(query, is_unknown, |name| {
-            let address = self.names.address(name).ok()?;
-            let destination = self.names.destination((address, 443).into());
-            assert!(
-                destination.http_hosts().any(|host| host.name() == name),
-                "{name}"
-            );
-            Some(address)
-        })?;
-        assert!(reply.len() <= 512);
-        let [asked, answered] = [query, &reply].map(|bytes| Packet::parse(bytes).unwrap());
-        assert_eq!(asked.id(), answered.id());
-        assert_eq!(asked.questions[0].qname, answered.questions[0].qname);
-        Some(reply)
+/// A reply repeats the question, and its address leads back to the name. Returns the reply.
+fn check_dns_query(names: &NameTable, query: &[u8]) -> Option<Vec<u8>> {
+    let is_unknown = |name: &str| name.ends_with(".invalid");
+    let reply = answer_dns(query, is_unknown, |name| {
+        let address = names.address(name)?;
+        let hosts = names.http_hosts((address, 443).into());
+        assert!(hosts.iter().any(|host| host.name() == name), "{name}");
+        Some(address)
+    })?;
+    assert!(reply.len() <= 512);
+    let [asked, answered] = [query, &reply].map(|bytes| Packet::parse(bytes).unwrap());
+    assert_eq!(asked.id(), answered.id());
+    assert_eq!(asked.questions[0].qname, answered.questions[0].qname);
+    Some(reply)
+}
+
+/// The proxy acts on no request without its password, and connects only to well-formed hosts.
+fn check_proxy_request(input: &[u8]) {
+    if let Some(hosts) = RUNTIME.block_on(admit_proxy_client(input, PASSWORD)) {
+        assert!(String::from_utf8_lossy(input).contains(LOGIN_TOKEN));
+        hosts.iter().for_each(check_host);
     }
 }
 
 fn check_names(text: &str) {
-    let names = Names::new(text, text, text);
+    let names = NameTable::new(text, text, text);
     for address in [
         names.address("a.corp.example").unwrap(),
         [127, 0, 0, 1].into(),
     ] {
-        let destination = names.destination((address, 443).into());
-        destination.http_hosts().for_each(|host| check_host(&host));
+        let hosts = names.http_hosts((address, 443).into());
+        hosts.iter().for_each(check_host);
     }
     if let Ok(host) = text.parse() {
         check_host(&host);

@@ -4,10 +4,9 @@ use std::sync::LazyLock;
 
 use pravo_fuzz::first_line;
 use pravo_model::capability::{Grants, HttpRequest};
+use pravo_net::gateway::fuzzing::host_of;
 use serde_json::json;
 use url::Url;
-
-use crate::connection::address::host_of;
 
 /// The same hosts without and with rules for reads.
 static GRANTS: LazyLock<[Grants; 2]> = LazyLock::new(|| {

@@ -3,13 +3,10 @@
 
 use std::io::Read;
 
-use bytes::Bytes;
 use flate2::read::MultiGzDecoder;
 use memchr::memmem;
-
-use super::mark::{Mark, Scanner};
-use super::mask::{GzipScanner, Masker};
-use crate::filter::Filter;
+use pravo_net::egress::Mark;
+use pravo_net::egress::fuzzing::{BodyEvent, has_mark, mask_plain_body, scan_gzip_body};
 
 /// One spans lines, and one overlaps itself.
 const SECRETS: [&str; 3] = ["first line\nsecond line", "secret-token-1", "abababababab"];
@@ -19,34 +16,29 @@ pub fn check(input: &[u8]) {
         return;
     };
     let size = usize::from(*size);
-    let mut scanner = Scanner::default();
-    let is_marked = body.chunks(size).any(|chunk| scanner.push(chunk).is_some());
-    assert_eq!(is_marked, Mark::find(body).is_some());
+    assert_eq!(has_mark(body.chunks(size)), Mark::find(body).is_some());
 
-    let masker = Masker::new(SECRETS.map(str::to_owned).into());
-    let masked = pass(masker.clone(), body, size);
+    let secrets = SECRETS.map(str::to_owned).to_vec();
+    let events = split(body, size);
+    let masked = mask_plain_body(secrets.clone(), &events).unwrap();
     assert!(!has_secret(&masked));
     assert!(has_secret(body) || masked == body);
 
-    let passed = pass(GzipScanner::new(masker), body, size);
+    let passed = scan_gzip_body(secrets, &events).unwrap();
     assert!(body.starts_with(&passed));
     assert!(!has_secret(&decompressed(&passed)));
 }
 
-/// What a filter passes on before it ends or fails.
-fn pass(mut filter: impl Filter, body: &[u8], size: usize) -> Vec<u8> {
-    let mut passed = Vec::new();
+/// Splits a body into chunks of `size` bytes, with a pause after every third chunk.
+fn split(body: &[u8], size: usize) -> Vec<BodyEvent<'_>> {
+    let mut events = Vec::new();
     for (index, chunk) in body.chunks(size).enumerate() {
-        match filter.push(Bytes::copy_from_slice(chunk)) {
-            Ok(bytes) => passed.extend(bytes),
-            Err(_) => return passed,
-        }
+        events.push(BodyEvent::Chunk(chunk));
         if index % 3 == 0 {
-            passed.extend(filter.pause());
+            events.push(BodyEvent::Pause);
         }
     }
-    passed.extend(filter.finish().unwrap());
-    passed
+    events
 }
 
 /// All that can be read before the first error.

@@ -1,61 +1,38 @@
 //! Schemas and manifests. The first byte of an input selects its format.
 #![no_main]
 
-#[expect(dead_code, reason = "the target calls only part of this file")]
-#[path = "../../../../../host/crates/wasm/src/defaults.rs"]
-mod defaults;
-#[expect(unused_imports, reason = "it exports a macro to the rest of its crate")]
-#[path = "../../../../../host/crates/registry/src/identifiers.rs"]
-mod identifiers;
-#[path = "../../../../../host/crates/legacy/src/schema.rs"]
-mod legacy_schema;
-#[allow(dead_code)]
-#[path = "../../../../../host/crates/registry/src/oci/manifest.rs"]
-mod oci_manifest;
-#[allow(dead_code)]
-#[path = "../../../../../host/crates/registry/src/manifest.rs"]
-mod registry_manifest;
-mod stand_ins;
-#[allow(dead_code)]
-#[path = "../../../../../host/crates/wasm/src/manifest.rs"]
-mod wasm_manifest;
-#[allow(dead_code)]
-#[path = "../../../../../host/crates/wasm/src/schema.rs"]
-mod wasm_schema;
-
 use std::collections::BTreeSet;
 
 use libfuzzer_sys::{Corpus, fuzz_target};
+use pravo_legacy::proto;
 use pravo_model::capability::{InstanceAllow, Needs};
 use pravo_model::schema::{ProviderSchema, with_blocks};
 use pravo_model::{Entries, Value, limits, msgpack};
+use pravo_registry::oci;
 use prost::Message;
-
-use identifiers::ContentHash;
-use stand_ins::*;
 
 fuzz_target!(|input: &[u8]| -> Corpus { pravo_fuzz::run(input, 32, check) });
 
 fn check(input: &[u8]) {
     match input {
         [b's', bytes @ ..] => {
-            if let Ok(typed) = wasm_schema::TypedSchema::decode(bytes) {
-                check_schema(&typed.schema);
+            if let Some(schema) = pravo_wasm::fuzzing::decode_schema(bytes) {
+                check_schema(&schema);
             }
         }
-        [b'5', bytes @ ..] => check_protobuf(rpc::Protocol::V5, bytes),
-        [b'6', bytes @ ..] => check_protobuf(rpc::Protocol::V6, bytes),
+        [b'5', bytes @ ..] => check_protobuf(5, bytes),
+        [b'6', bytes @ ..] => check_protobuf(6, bytes),
         [b'{', ..] => check_json(input),
         _ => check_component(input),
     }
 }
 
-fn check_protobuf(protocol: rpc::Protocol, mut bytes: &[u8]) {
+fn check_protobuf(version: u8, mut bytes: &[u8]) {
     let Ok(response) = proto::SchemaResponse::decode_length_delimited(&mut bytes) else {
         return;
     };
     let identities = proto::IdentitySchemasResponse::decode(bytes).unwrap_or_default();
-    let Ok(schema) = legacy_schema::convert(protocol, response, identities.schemas) else {
+    let Some(schema) = pravo_legacy::fuzzing::convert_schema(version, response, identities) else {
         return;
     };
     for function in schema.functions.values() {
@@ -94,16 +71,15 @@ fn check_json(json: &[u8]) {
     if let Ok(allow) = InstanceAllow::parse(&String::from_utf8_lossy(json)) {
         assert_eq!(InstanceAllow::parse(&allow.canonical()).unwrap(), allow);
     }
-    if let Ok(manifest) = serde_json::from_slice::<oci_manifest::Manifest>(json) {
-        serde_json::from_slice::<oci_manifest::Manifest>(&serde_json::to_vec(&manifest).unwrap())
-            .unwrap();
+    if let Ok(manifest) = serde_json::from_slice::<oci::Manifest>(json) {
+        serde_json::from_slice::<oci::Manifest>(&serde_json::to_vec(&manifest).unwrap()).unwrap();
     }
 }
 
 /// The needs that are approved are the ones that the sandbox sees.
 fn check_component(bytes: &[u8]) {
-    let approved = registry_manifest::Manifest::read_within(bytes, bytes.len());
-    let loaded = wasm_manifest::inspect(bytes, &limits::Limits::default());
+    let approved = pravo_registry::Manifest::read_within(bytes, bytes.len());
+    let loaded = pravo_wasm::inspect(bytes, &limits::Limits::default());
     if let (Ok(approved), Ok(loaded)) = (approved, loaded) {
         assert_eq!(approved.needs, loaded.manifest.needs);
         check_needs(&approved.needs);
