@@ -110,6 +110,10 @@ pub(crate) fn counterparts<'v>(
         unused.entry(key(other)).or_default().push(other);
     }
 
+    // The result of an apply has to find its planned element to get its spellings back, although
+    // the computed attributes of that element were still unknown.
+    let unknown_agrees = any_field(fields, Field::has_spellings);
+
     // Elements that set more of the optional computed attributes choose first.
     let mut waiting: Vec<_> = elements.iter().zip(&mut found).collect();
     waiting.sort_by_key(|(element, _)| {
@@ -129,6 +133,7 @@ pub(crate) fn counterparts<'v>(
                 own.is_null()
                     || other.is_null()
                     || own == other
+                    || (unknown_agrees && !other.is_wholly_known())
                     || (field.has_spellings() && field.are_equivalent(own, other))
             })
         };

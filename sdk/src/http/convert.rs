@@ -51,7 +51,7 @@ impl TryFrom<Request> for ::http::Request<Vec<u8>> {
             .method(request.method.as_str())
             .uri(request.url);
         for (name, value) in request.headers {
-            builder = builder.header(name, value);
+            builder = builder.header(name, value.into_bytes());
         }
         builder
             .body(request.body.unwrap_or_default())
@@ -65,7 +65,7 @@ impl TryFrom<Response> for ::http::Response<Vec<u8>> {
     fn try_from(response: Response) -> Result<Self> {
         let mut builder = ::http::Response::builder().status(response.status);
         for (name, value) in response.headers {
-            builder = builder.header(name, value);
+            builder = builder.header(name, value.into_bytes());
         }
         builder.body(response.body).map_err(|error| {
             Error::new(

@@ -384,10 +384,21 @@ impl Field {
             return;
         }
 
-        for problem in self.checks.iter().filter_map(|check| check(value).err()) {
-            diagnostics.push(Diagnostic::error(problem.summary, problem.detail).at(path.clone()));
-        }
+        let mut of_nested_fields = Diagnostics::default();
+        self.check_nested(value, &path, &mut of_nested_fields);
 
+        // If a nested field has an unsuitable value, this field's checks could only repeat that.
+        if !of_nested_fields.has_errors() || (self.check_type)(value).is_ok() {
+            for problem in self.checks.iter().filter_map(|check| check(value).err()) {
+                let error = Diagnostic::error(problem.summary, problem.detail);
+                diagnostics.push(error.at(path.clone()));
+            }
+        }
+        diagnostics.0.extend(of_nested_fields.0);
+    }
+
+    /// Checks the fields of the nested objects in `value`, which is this field's value at `path`.
+    fn check_nested(&self, value: &Value, path: &Path, diagnostics: &mut Diagnostics) {
         let mut check =
             |object, step| check_fields(&self.nested, object, &path.then(step), diagnostics);
         match (self.nesting(), value) {
@@ -407,7 +418,7 @@ impl Field {
                     check(object, PathStep::Element("_".to_owned()));
                 }
             }
-            _ => check_fields(&self.nested, value, &path, diagnostics),
+            _ => check_fields(&self.nested, value, path, diagnostics),
         }
     }
 }

@@ -58,7 +58,7 @@ fn an_author_can_still_convert_an_error_of_their_own() {
 fn a_request_of_the_http_crate_is_sent_and_answered() {
     let request = http::Request::post("https://api.example/things?a=1")
         .header("x-tag", "a")
-        .header("x-tag", "ü")
+        .header("x-tag", "ü".as_bytes())
         .body("text")
         .unwrap();
     let server = |request: &Request| {
@@ -70,7 +70,7 @@ fn a_request_of_the_http_crate_is_sent_and_answered() {
         let answer = http::Response::builder()
             .status(409)
             .header("link", "1")
-            .header("link", "2");
+            .header("link", "ü".as_bytes());
         answer.body("taken").unwrap().try_into()
     };
     let response = with_server(server, || pravo_sdk::http::send(request)).unwrap();

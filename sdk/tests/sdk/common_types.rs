@@ -119,7 +119,7 @@ fn validate_reports_each_value_out_of_range_once_even_beside_unknown_values() {
             "port: the value must be an integer between 0 and 65535, got: 65536.",
             "timeout: the value must be an integer between 0 and 4294967295, got: -1.",
             "other_ports[1]: the value must be an integer between 0 and 65535, got: 70000.",
-            "backends[\"a\"].weight: the value must be an integer between 0 and 255, got: 256.",
+            "backends.a.weight: the value must be an integer between 0 and 255, got: 256.",
         ]
     );
 }
