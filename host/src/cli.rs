@@ -41,7 +41,7 @@ use crate::terraform::variables::WithVariables;
 
 /// Infrastructure from CUE specifications, through sandboxed providers.
 #[derive(Clone, Debug, Parser)]
-#[command(name = "pravo", version, about, long_about = None, max_term_width = 100, subcommand_required = true, arg_required_else_help = true)]
+#[command(name = "pravo", version, about, long_about = None, subcommand_required = true, arg_required_else_help = true)]
 #[command(
     after_help = "Example:\n  pravo init && pravo plan && pravo apply\n\nLong options work with \
                   one dash or two. `pravo COMMAND --help` shows an example of each command."

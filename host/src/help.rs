@@ -1,6 +1,39 @@
-//! Groups the commands in `--help` by task, which clap can only do for options.
+//! The layout of `--help`: commands grouped by task, the common options first, and lines that fit
+//! the terminal.
 
-use clap::Command;
+use clap::{Arg, Command};
+use pravo_workspace::Environment;
+
+use crate::render::wrap::wrap;
+use crate::terminal::Terminal;
+
+/// The widest that the help is wrapped, because longer lines are hard to read.
+const MOST_COLUMNS: usize = 100;
+
+/// The commands that make a plan. They have too many options to list in the order of declaration.
+const PLANNING_COMMANDS: [&str; 6] = ["plan", "apply", "destroy", "import", "undo", "drift"];
+
+/// The options that those commands list first, in this order.
+const COMMON_OPTIONS: [&str; 18] = [
+    "--auto-approve",
+    "--accept",
+    "--dry-run",
+    "--out",
+    "--stage",
+    "--tag",
+    "--var",
+    "--var-file",
+    "-C",
+    "--summary",
+    "--full",
+    "--json",
+    "--detailed-exitcode",
+    "--target",
+    "--exclude",
+    "--replace",
+    "--destroy",
+    "--refresh",
+];
 
 /// The heading of the options that every command has.
 pub(crate) const GLOBAL_OPTIONS: &str = "Global options";
@@ -60,11 +93,66 @@ const STATE_COMMANDS: &Groups = &[
     ("Storage commands", &["create", "move-to", "rekey", "prune"]),
 ];
 
-pub(crate) fn with_groups(pravo: Command) -> Command {
-    grouped(pravo, COMMANDS).mut_subcommands(|command| match command.get_name() {
+/// Whether pravo has a command with this name.
+pub(crate) fn is_command(name: &str) -> bool {
+    COMMANDS.iter().any(|(_, names)| names.contains(&name))
+}
+
+pub(crate) fn with_layout(pravo: Command) -> Command {
+    let common_globals: Vec<Arg> = pravo
+        .get_arguments()
+        .filter(|option| option.is_global_set() && common_position(option).is_some())
+        .cloned()
+        .collect();
+
+    // clap would break the commands in examples, so `print` wraps the help instead.
+    let pravo = grouped(pravo, COMMANDS).term_width(0);
+    pravo.mut_subcommands(|command| match command.get_name() {
         "state" => grouped(command, STATE_COMMANDS),
+        // A command's own copy of a global option takes the place of the inherited one.
+        name if PLANNING_COMMANDS.contains(&name) => {
+            command.args(&common_globals).mut_args(with_position)
+        }
         _ => command,
     })
+}
+
+/// The position of an option among the common ones, if it is one of them.
+fn common_position(option: &Arg) -> Option<usize> {
+    let spelling = match option.get_long() {
+        Some(long) => format!("--{long}"),
+        None => format!("-{}", option.get_short()?),
+    };
+    COMMON_OPTIONS.iter().position(|common| *common == spelling)
+}
+
+/// Moves a common option to the top of the help, and any other option below the common ones.
+fn with_position(option: Arg) -> Arg {
+    match common_position(&option) {
+        Some(position) => option.help_heading(None::<&str>).display_order(position),
+        None => {
+            let position = COMMON_OPTIONS.len() + option.get_display_order();
+            option.display_order(position)
+        }
+    }
+}
+
+/// Prints the help or the version, which clap returns as an error.
+pub(crate) fn print(help: &clap::Error) {
+    let terminal = Terminal::new(false);
+    let text = if terminal.out.color {
+        help.render().ansi().to_string()
+    } else {
+        help.render().to_string()
+    };
+
+    // If the help is piped into a pager, stderr still has the width of the terminal.
+    let columns = terminal
+        .stdout_columns
+        .or(terminal.stderr_columns)
+        .or_else(|| Environment::of_process().text("COLUMNS")?.parse().ok())
+        .unwrap_or(MOST_COLUMNS);
+    terminal.print(&wrap(&text, columns.min(MOST_COLUMNS)));
 }
 
 /// Replaces the help of a command with one that lists its subcommands under the headings of

@@ -6,7 +6,7 @@ use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _};
 
 use crate::args;
 use crate::cli::Cli;
-use crate::help::with_groups;
+use crate::help::with_layout;
 use crate::terraform::addresses::{AddressMeanings, with_meanings};
 
 pub(crate) struct Invocation {
@@ -18,7 +18,7 @@ pub(crate) struct Invocation {
 
 impl Invocation {
     pub(crate) fn definition() -> clap::Command {
-        with_meanings(with_groups(Cli::command()), &AddressMeanings::new())
+        with_meanings(with_layout(Cli::command()), &AddressMeanings::new())
     }
 
     /// Accepts an option twice, and takes the later one, which is how the command line overrides

@@ -67,7 +67,7 @@ pub fn main() -> ExitCode {
         Err(error) if error.use_stderr() => Err(elsewhere::explain(&error)),
         Err(error) => {
             // clap reports `--help` and `--version` as errors, but they are not failures.
-            let _ = error.print();
+            help::print(&error);
             return ExitCode::SUCCESS;
         }
     };

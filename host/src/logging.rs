@@ -4,6 +4,7 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::sync::Mutex;
 
+use pravo_model::text::escape_runner_commands;
 use pravo_secrets::classifier::may_be_secret;
 use pravo_secrets::masker::Masker;
 use pravo_secrets::{FRAGMENT, Secrets, Subscription};
@@ -57,6 +58,7 @@ impl Write for MaskedStderr {
         let masked = self
             .masker
             .mask_log(String::from_utf8_lossy(entry).trim_end());
+        let masked = escape_runner_commands(&masked);
         io::stderr().write_all(format!("{masked}\n").as_bytes())?;
         Ok(entry.len())
     }

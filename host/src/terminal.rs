@@ -4,21 +4,25 @@
 //! were written. Colours and the live line are used only on a terminal. A closed pipe (`| head`) is
 //! ignored, because it must not abort an apply. Any other failure to write to stdout, such as a
 //! full disk, is reported as an error when the command ends.
+//!
+//! Text for people passes through `Terminal::write`, which escapes the commands of CI runners.
+//! Only `Terminal::print_exact` and `Terminal::json`, which write data for programs, do not.
 
 use std::collections::HashSet;
 use std::io::{BufRead as _, ErrorKind, IsTerminal, Read as _, Write};
+use std::os::fd::AsFd;
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
-use pravo_diag::{Diagnostic, SourceMap, Style, render_all};
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::text::escape_runner_commands;
 use pravo_workspace::{Interrupt, Reporter};
 use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcsetattr};
 
-use crate::render::document::own_first;
-use crate::render::logins;
+use crate::render::diagnostics::diagnostics_text;
 use crate::render::paint::Paint;
 use crate::render::plan::Wording;
-use crate::render::repeated::advise_once;
-use crate::render::warnings::{ProviderWarning, fold};
+use crate::render::warnings::ProviderWarning;
+use crate::render::wrap::wrap;
 
 /// Erases the line that the cursor is on.
 const ERASE: &str = "\r\u{1b}[2K";
@@ -41,6 +45,12 @@ pub struct Terminal {
     pub(crate) refusals: std::sync::Arc<pravo_workspace::activity::Refusals>,
     /// Prints that an object is being read.
     pub(crate) print_read: fn(&Self, &str),
+    /// Whether stdout is a terminal.
+    pub(crate) is_stdout_terminal: bool,
+    /// The width of stdout, if it is a terminal that tells its size.
+    pub(crate) stdout_columns: Option<usize>,
+    /// The width of stderr, if it is a terminal that tells its size.
+    pub(crate) stderr_columns: Option<usize>,
     /// Whether a live line is drawn on stderr.
     live: bool,
     /// Whether prompts are declined without being shown.
@@ -61,6 +71,11 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+fn columns_of(stream: impl AsFd) -> Option<usize> {
+    let (width, _) = terminal_size::terminal_size_of(stream)?;
+    Some(usize::from(width.0))
+}
+
 impl Terminal {
     /// Inspects the streams and the environment once.
     pub fn new(no_color: bool) -> Self {
@@ -76,6 +91,9 @@ impl Terminal {
             err: Paint {
                 color: color && err,
             },
+            is_stdout_terminal: out,
+            stdout_columns: columns_of(std::io::stdout()),
+            stderr_columns: columns_of(std::io::stderr()),
             live: err && !dumb,
             forbids_input: false,
             wording: Wording::default(),
@@ -100,9 +118,15 @@ impl Terminal {
         self.drawn.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Writes text for people to stdout or stderr. Any of it may come from a provider or a value,
+    /// so the commands of CI runners are escaped.
+    fn write(&self, to_stdout: bool, text: &str) {
+        self.write_exact(to_stdout, &escape_runner_commands(text));
+    }
+
     /// Writes text to stdout or stderr. The live line is erased before the text and redrawn after
     /// it.
-    fn write(&self, to_stdout: bool, text: &str) {
+    fn write_exact(&self, to_stdout: bool, text: &str) {
         let drawn = self.lock();
         if !drawn.is_empty() {
             let _ = std::io::stderr().write_all(ERASE.as_bytes());
@@ -131,24 +155,55 @@ impl Terminal {
         self.lost.get()
     }
 
-    /// Writes text to stdout as it is.
+    /// Writes data for a program to stdout, byte for byte.
+    pub(crate) fn print_exact(&self, data: &str) {
+        self.write_exact(true, data);
+    }
+
+    /// Writes text for people to stdout, without wrapping it.
     pub fn print(&self, text: &str) {
         self.write(true, text);
     }
 
-    /// Writes a line to stdout.
+    /// Writes prose to stdout. On a terminal it is wrapped, except in Terraform mode, whose lines
+    /// tools search for.
+    pub(crate) fn print_wrapped(&self, text: &str) {
+        match self.stdout_columns {
+            Some(columns) if !self.wording.is_terraform_mode() => self.print(&wrap(text, columns)),
+            _ => self.print(text),
+        }
+    }
+
+    /// Writes a line to stdout. On a terminal, it is wrapped.
     pub fn line(&self, line: &str) {
-        self.write(true, &format!("{line}\n"));
+        self.print_wrapped(&format!("{line}\n"));
     }
 
     /// Writes a JSON document to stdout, on one line.
     pub(crate) fn json(&self, document: &serde_json::Value) {
-        self.line(&crate::render::text::plain_json(&document.to_string()));
+        self.print_exact(&(crate::render::text::plain_json(&document.to_string()) + "\n"));
     }
 
-    /// Writes a line to stderr.
+    /// Writes a line to stderr. On a terminal, it is wrapped.
     pub fn note(&self, line: &str) {
-        self.write(false, &format!("{}\n", (self.wording.advice)(line)));
+        let line = self.wrap_for_stderr(&(self.wording.advice)(line), 0);
+        self.write(false, &format!("{line}\n"));
+    }
+
+    /// Writes what a question is about to stderr, where the question will be. Nothing is written if
+    /// pravo may not ask.
+    pub(crate) fn introduce_question(&self, text: &str) {
+        if !self.forbids_input {
+            self.write(false, text);
+        }
+    }
+
+    /// Wraps text if stderr is a terminal, leaving room for an indentation.
+    fn wrap_for_stderr(&self, text: &str, indent: usize) -> String {
+        match self.stderr_columns {
+            Some(columns) => wrap(text, columns.saturating_sub(indent)),
+            None => text.to_owned(),
+        }
     }
 
     /// Writes diagnostics to stderr, each after a blank line.
@@ -156,21 +211,14 @@ impl Terminal {
         if !diagnostics.is_empty() {
             self.refusals.note_shown(diagnostics);
             locked(&self.remarks).extend(diagnostics.iter().filter_map(ProviderWarning::of));
-            let diagnostics = logins::once(fold(diagnostics));
-            let diagnostics: Vec<Diagnostic> = advise_once(&diagnostics, sources)
-                .iter()
-                .map(|diagnostic| self.wording.diagnostic(own_first(diagnostic, sources)))
-                .collect();
-            self.write(
-                false,
-                &render_all(
-                    &diagnostics,
-                    sources,
-                    Style {
-                        color: self.err.color,
-                    },
-                ),
+            let text = diagnostics_text(
+                diagnostics,
+                sources,
+                self.wording,
+                self.err,
+                self.stderr_columns,
             );
+            self.write(false, &text);
         }
     }
 
@@ -194,6 +242,7 @@ impl Terminal {
         if !self.live {
             return;
         }
+        let text = &*escape_runner_commands(text);
         let mut drawn = self.lock();
         if *drawn != text {
             let erase = if drawn.is_empty() { "" } else { ERASE };
@@ -204,13 +253,7 @@ impl Terminal {
 
     /// The maximum width of the live line. It must not wrap, because it could then not be erased.
     pub fn columns(&self) -> usize {
-        let width = terminal_size::terminal_size_of(std::io::stderr())
-            .map_or(0, |(width, _)| usize::from(width.0));
-        if width == 0 {
-            DEFAULT_COLUMNS
-        } else {
-            width - 1
-        }
+        columns_of(std::io::stderr()).map_or(DEFAULT_COLUMNS, |width| width.saturating_sub(1))
     }
 
     /// Whether a live line is drawn.
@@ -236,8 +279,9 @@ impl Terminal {
             .err
             .paint(crate::render::paint::Color::Bold, "Enter a value:")
             .into_owned();
-        let mut text = format!("\n{bold}\n");
-        for line in (self.wording.advice)(explanation).lines() {
+        let mut text = format!("\n{}\n", self.wrap_for_stderr(&bold, 0));
+        let explanation = self.wrap_for_stderr(&(self.wording.advice)(explanation), "  ".len());
+        for line in explanation.lines() {
             text.push_str(&format!("  {line}\n"));
         }
         text.push_str(&format!("\n  {enter} "));

@@ -24,6 +24,7 @@ use crate::observer::{JsonObserver, LineObserver};
 use crate::render::document::{Phase, applied_json, write_diagnostics};
 use crate::render::paint::{Color, Paint};
 use crate::render::plan::PlanFormat;
+use crate::render::recap::{PlannedRoot, recap_text};
 use crate::render::text::some_of;
 use crate::render::value::members_text;
 use crate::terminal::Terminal;
@@ -259,7 +260,7 @@ async fn carry_out_and_print_values(
             && let Some(values) = text(workspace.published_values())
             && !values.is_empty()
         {
-            terminal.line(&format!("\nPublished:\n\n{values}"));
+            terminal.print(&format!("\nPublished:\n\n{values}\n"));
         }
     })
     .await?;
@@ -394,7 +395,28 @@ async fn ask_for_approval(
         return true;
     }
 
-    let (question, explanation) = if plan.inner().is_destroy() {
+    let root = PlannedRoot {
+        name: None,
+        plan: plan.inner(),
+    };
+    confirm_plans(context, &[root], arguments.format(&context.terminal)).await
+}
+
+/// Repeats what matters most in the plans of one or more roots, and asks once whether to apply
+/// them. The caller must have printed all warnings, so that no text of a provider follows.
+pub(super) async fn confirm_plans(
+    context: &CommandContext,
+    roots: &[PlannedRoot<'_>],
+    mut format: PlanFormat,
+) -> bool {
+    // The question goes to stderr, which may be a terminal although stdout is not.
+    format.view.paint = context.terminal.err;
+    format.columns = context.terminal.stderr_columns;
+    context
+        .terminal
+        .introduce_question(&recap_text(roots, format));
+
+    let (question, explanation) = if roots.iter().all(|root| root.plan.is_destroy()) {
         (
             "Do you really want to destroy all of these resources?",
             "pravo will destroy what is shown above. There is no undo.\nOnly 'yes' will be \

@@ -43,7 +43,7 @@ pub(super) fn run(terminal: &Terminal, arguments: &Completions) -> Outcome {
             format!("there is no completion for {}", arguments.shell),
         )
     })?;
-    terminal.print(&String::from_utf8_lossy(&script));
+    terminal.print_exact(&String::from_utf8_lossy(&script));
     Ok(Done::Success)
 }
 

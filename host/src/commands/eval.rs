@@ -287,7 +287,7 @@ impl ValuePrinter<'_> {
     fn print(&mut self, text: &str) {
         match &mut self.written {
             Some(written) => written.push_str(text),
-            None => self.context.terminal.print(text),
+            None => self.context.terminal.print_exact(text),
         }
     }
 

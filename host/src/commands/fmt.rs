@@ -168,7 +168,7 @@ fn format_stdin(terminal: &Terminal, arguments: &Fmt) -> Outcome {
         formatted(path, &text, arguments.simplify)?
     };
     if !arguments.check {
-        terminal.print(&formatted);
+        terminal.print_exact(&formatted);
     }
     let differing = if formatted == text {
         Vec::new()

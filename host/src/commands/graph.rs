@@ -54,9 +54,8 @@ pub struct DependencyGraph {
 
 pub(super) fn run(context: &CommandContext, arguments: &Graph) -> Outcome {
     let workspace = context.open(&arguments.evaluation)?;
-    context
-        .terminal
-        .print(&text(&edges(&workspace)?, arguments.format));
+    let graph = text(&edges(&workspace)?, arguments.format);
+    context.terminal.print_exact(&graph);
     Ok(Done::Success)
 }
 

@@ -55,7 +55,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Output) -> Outcome
 
     let terminal = &context.terminal;
     if arguments.raw {
-        terminal.print(&raw(&field.value, path.unwrap_or_default())?);
+        terminal.print_exact(&raw(&field.value, path.unwrap_or_default())?);
         return Ok(Done::Success);
     }
 

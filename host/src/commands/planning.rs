@@ -75,13 +75,15 @@ pub struct Detail {
     /// Print one line per object, with deletions and replacements first
     #[arg(long, conflicts_with = "json")]
     pub summary: bool,
-    /// Do not fold long bodies or identical changes, and show empty attributes
+    /// Show everything: do not fold long bodies, identical changes or unknown attributes, and show
+    /// empty attributes
     #[arg(long, conflicts_with = "json")]
     pub full: bool,
 }
 
 impl Detail {
     pub(super) fn format(self, terminal: &Terminal, show_sensitive: bool) -> PlanFormat {
+        let is_for_terminal = terminal.is_stdout_terminal && !terminal.wording.is_terraform_mode();
         PlanFormat {
             view: View {
                 paint: terminal.out,
@@ -89,6 +91,12 @@ impl Detail {
             },
             summary: self.summary,
             full: self.full,
+            is_condensed: is_for_terminal && !self.full,
+            columns: if is_for_terminal {
+                terminal.stdout_columns
+            } else {
+                None
+            },
             is_undo: false,
             may_be_own_drift: false,
             wording: terminal.wording,

@@ -84,7 +84,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Query) -> Outcome 
     let terminal = &context.terminal;
     terminal.report(&listing.warnings, workspace.loaded().sources());
     if arguments.import {
-        terminal.print(&import_code(&workspace, &listing, &arguments.type_name)?);
+        terminal.print_exact(&import_code(&workspace, &listing, &arguments.type_name)?);
     } else if arguments.json {
         let objects = listing.objects.iter().map(|(object, address)| {
             json!({"name": object.name, "identity": value_to_json(&object.identity), "address": address.as_ref().map(Address::as_str)})

@@ -432,7 +432,7 @@ fn graph(context: &CommandContext, view: &dyn StateView, format: GraphForm) -> O
         }
         edges.nodes.insert(address);
     }
-    context.terminal.print(&text(&edges, format));
+    context.terminal.print_exact(&text(&edges, format));
     Ok(Done::Success)
 }
 

@@ -113,11 +113,11 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
     terminal.report(recordings_warning(&reports).as_slice(), &SourceMap::new());
 
     let totals = TestTotals::of(&reports);
-    terminal.line(&if arguments.json {
-        crate::render::text::plain_json(&render::to_json(&reports).to_string())
+    if arguments.json {
+        terminal.json(&render::to_json(&reports));
     } else {
-        format!("\n{totals}")
-    });
+        terminal.line(&format!("\n{totals}"));
+    }
     if let Some(file) = &arguments.junit {
         pravo_files::replace(file, junit::document(&reports).as_bytes())
             .map_err(|error| Failure::file("write", file, &error))?;

@@ -12,6 +12,7 @@
 //! | What is shown of a change? | `compare`, and `strings` for text |
 //! | What is shown of a value that is added, removed or kept? | `whole` |
 //! | What is left out of a very long diff? | `fold` |
+//! | How are unknown attributes folded on a terminal? | `unknowns` |
 //! | How does the tree become lines? | `tree` |
 
 mod align;
@@ -23,6 +24,7 @@ mod strings;
 #[cfg(test)]
 mod tests;
 mod tree;
+mod unknowns;
 mod whole;
 
 use pravo_model::Value;

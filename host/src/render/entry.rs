@@ -13,8 +13,9 @@ use super::marks::Marks;
 use super::paint::Color;
 use super::plan::{PlanFormat, Wording};
 use super::text::{label, plain_line, quote, some_of};
+use super::wrap::{truncate, width};
 
-/// Addresses are wrapped at this column.
+/// Addresses are wrapped at this column, unless the terminal is narrower.
 const WIDTH: usize = 120;
 
 /// What a plan shows about one object or value, or about several objects with the same change. All
@@ -36,12 +37,16 @@ pub(super) struct PlanEntry {
     pub details: String,
     /// The lines above the body, without their `#`.
     pub headers: Vec<String>,
+    /// Terraform's own line about why a resource is deleted, which follows the headers.
+    pub terraform_reason: Option<String>,
     /// The lines below the headers that say why a resource is deleted.
     pub causes: Vec<String>,
     /// The resources that the entry stands for, if there are several.
     pub addresses: Vec<String>,
     /// The line that opens the body.
     pub opening: Option<String>,
+    /// What the body does not show, such as that the object is tainted.
+    pub remarks: Vec<String>,
     pub body: Diff,
     pub is_import: bool,
     /// Whether the next entry follows without a blank line.
@@ -122,7 +127,7 @@ impl PlanEntry {
         match reason {
             Some(reason) => {
                 entry.details = reason.summary;
-                entry.headers.extend(reason.terraform);
+                entry.terraform_reason = reason.terraform;
                 entry.causes = reason.lines;
             }
             None => (entry.reason, entry.details) = cause(change, &entry.body, &hidden, format),
@@ -145,7 +150,8 @@ impl PlanEntry {
             if !is_restored(change, format) {
                 remarks.extend(entry.reason_remark(change));
             }
-            entry.opening = Some(opening(keyword(change.kind), type_name, &label, remarks));
+            entry.remarks = remarks;
+            entry.opening = Some(opening(keyword(change.kind), type_name, &label));
         }
 
         // An update of a Kubernetes object may have nothing to show, so a note says why.
@@ -205,12 +211,8 @@ impl PlanEntry {
                 "{subject} has {what} {}",
                 format.cause_of_drift()
             ))],
-            opening: Some(opening(
-                keyword(drift.kind),
-                type_name,
-                &label,
-                unlisted_identity(type_name, body),
-            )),
+            opening: Some(opening(keyword(drift.kind), type_name, &label)),
+            remarks: unlisted_identity(type_name, body).into_iter().collect(),
             body: diff,
             ..Self::of_object(
                 if after.is_null() {
@@ -254,7 +256,7 @@ impl PlanEntry {
             headers: vec![plain_line(&format!(
                 "{address} ({type_name}) will be invoked{when}"
             ))],
-            opening: Some(opening("action", type_name, address.as_str(), None)),
+            opening: Some(opening("action", type_name, address.as_str())),
             body: unchanged(type_name, body, format),
             ..Self::of_object(Sign::Invoke, "invoke", address, type_name, body)
         }
@@ -327,37 +329,101 @@ impl PlanEntry {
 
     /// The entry in full: its headers, causes and addresses, and then its body.
     pub fn lines(&self) -> Vec<Line> {
-        let header = |text| Line {
-            color: Some(Color::Bold),
-            ..Line::new(0, Sign::Keep, format!("# {text}"))
-        };
         let mut lines: Vec<Line> = self
             .headers
             .iter()
-            .map(header)
+            .chain(&self.terraform_reason)
+            .map(|header| self.header_line(0, Sign::Keep, format!("# {header}")))
             .chain(
                 self.causes
                     .iter()
-                    .map(|text| Line::new(2, Sign::Keep, text)),
+                    .map(|text| Line::prose(2, Sign::Keep, text)),
             )
-            .chain(self.address_lines(2))
+            .chain(self.address_lines(2, usize::MAX))
             .collect();
+
         match &self.opening {
             Some(opening) => {
-                lines.push(Line::new(2, self.sign, opening));
+                let mut line = Line::new(2, self.sign, opening);
+                for remark in &self.remarks {
+                    line.text.extend([" # ", remark.as_str()]);
+                }
+                if self.is_destructive() && !self.remarks.is_empty() {
+                    line.alarm_from(opening.len() + " ".len());
+                }
+                lines.push(line);
                 lines.extend(self.body.lines(6));
                 lines.push(Line::new(2, Sign::Keep, "}"));
             }
             None => lines.extend(self.body.lines(2)),
         }
+
         if !self.is_compact {
             lines.push(Line::default());
         }
         lines
     }
 
+    /// The entry for a terminal with `columns`. The header has the sign, so no line repeats the
+    /// address to open the body, and the unknown attributes of a new object share one line.
+    pub fn condensed_lines(&self, columns: usize) -> Vec<Line> {
+        // The last header tells of the change itself. A move, an import and drift are comments.
+        let mut lines = Vec::new();
+        for (index, header) in self.headers.iter().enumerate() {
+            let is_action =
+                index + 1 == self.headers.len() && self.sign != Sign::Keep && self.verb != DRIFT;
+            lines.push(if is_action {
+                self.header_line(2, self.sign, header.clone())
+            } else {
+                self.header_line(0, Sign::Keep, format!("# {header}"))
+            });
+        }
+
+        let reasons = self.terraform_reason.iter().chain(&self.causes);
+        lines.extend(reasons.map(|text| Line::prose(4, Sign::Keep, text)));
+        for remark in &self.remarks {
+            let mut line = Line::prose(4, Sign::Keep, format!("# {remark}"));
+            if self.is_destructive() {
+                line.alarm_from(0);
+            }
+            lines.push(line);
+        }
+        lines.extend(self.address_lines(4, columns));
+
+        // In an update, an attribute that becomes unknown is the change itself, so it keeps its line.
+        let mut body = self.body.clone();
+        if self.sign != Sign::Change {
+            body.fold_unknowns(columns.saturating_sub(6 + "+ ".len()));
+        }
+        lines.extend(body.lines(6));
+
+        if !self.is_compact {
+            lines.push(Line::default());
+        }
+        lines
+    }
+
+    /// A bold line, which is also red if the entry is destructive.
+    fn header_line(&self, indent: usize, sign: Sign, text: String) -> Line {
+        let mut line = Line {
+            color: Some(Color::Bold),
+            ..Line::prose(indent, sign, text)
+        };
+        if self.is_destructive() {
+            line.alarm_from(0);
+        }
+        line
+    }
+
     /// One line, followed by the addresses if there are several.
-    pub fn summary(&self) -> Vec<Line> {
+    pub fn summary(&self, columns: usize) -> Vec<Line> {
+        std::iter::once(self.summary_line(usize::MAX))
+            .chain(self.address_lines(12, columns))
+            .collect()
+    }
+
+    /// The verb and the subject, followed by as much of the type and the cause as fits in `columns`.
+    pub fn summary_line(&self, columns: usize) -> Line {
         let about = if self.about.is_empty() {
             String::new()
         } else {
@@ -370,17 +436,21 @@ impl PlanEntry {
         } else {
             self.sign
         };
-        std::iter::once(Line::new(
-            2,
-            sign,
-            format!("{:7} {}{about}{colon}{cause}", self.verb, self.subject),
-        ))
-        .chain(self.address_lines(12))
-        .collect()
+
+        let mut line = Line::prose(2, sign, format!("{:7} {}", self.verb, self.subject));
+        if self.is_destructive() {
+            line.alarm_from(0);
+        }
+        let room = columns.saturating_sub("-/+ ".len() + width(&line.text));
+        line.text
+            .push_str(&truncate(&format!("{about}{colon}{cause}"), room));
+        line
     }
 
-    /// Lists the addresses of a merged entry, with commas, wrapped at [`WIDTH`].
-    fn address_lines(&self, indent: usize) -> Vec<Line> {
+    /// Lists the addresses of a merged entry, with commas, wrapped at `columns` or at [`WIDTH`].
+    fn address_lines(&self, indent: usize, columns: usize) -> Vec<Line> {
+        // The sign's column, the space after it and the last comma take three columns.
+        let room = WIDTH.min(columns.saturating_sub(indent + 3));
         let mut lines: Vec<Line> = Vec::new();
         for (index, address) in self.addresses.iter().enumerate() {
             let comma = if index + 1 < self.addresses.len() {
@@ -389,7 +459,7 @@ impl PlanEntry {
                 ""
             };
             match lines.last_mut() {
-                Some(line) if line.text.len() + address.len() < WIDTH => {
+                Some(line) if line.text.len() + address.len() < room => {
                     line.text.extend([" ", address, comma])
                 }
                 _ => lines.push(Line::new(indent, Sign::Keep, format!("{address}{comma}"))),
@@ -490,18 +560,9 @@ fn unlisted_identity(type_name: &str, body: Body<'_>) -> Option<String> {
     if has_id { None } else { Some(identity) }
 }
 
-/// The line that opens a body, such as `resource "TYPE" "ADDRESS" {`, with each remark as a
-/// comment.
-fn opening(
-    keyword: &str,
-    type_name: &str,
-    address: &str,
-    remarks: impl IntoIterator<Item = String>,
-) -> String {
-    remarks.into_iter().fold(
-        format!("{keyword} {} {} {{", quote(type_name), quote(address)),
-        |line, remark| format!("{line} # {remark}"),
-    )
+/// The line that opens a body, such as `resource "TYPE" "ADDRESS" {`.
+fn opening(keyword: &str, type_name: &str, address: &str) -> String {
+    format!("{keyword} {} {} {{", quote(type_name), quote(address))
 }
 
 /// The keyword that is printed before a type name.

@@ -1,10 +1,11 @@
 //! A line of a plan, with its sign kept apart from its text so that the terminal and Markdown can
 //! each place it.
 
-use std::borrow::Cow;
 use std::iter;
+use std::ops::Range;
 
 use super::paint::{Color, Paint};
+use super::wrap::wrap_line;
 
 /// What happens to a value or to an object.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -40,8 +41,8 @@ impl Sign {
         match self {
             Sign::Keep => None,
             Sign::Add => Some(Color::Green),
-            Sign::Remove => Some(Color::Red),
-            Sign::Change | Sign::DeleteThenCreate | Sign::CreateThenDelete => Some(Color::Yellow),
+            Sign::Remove | Sign::DeleteThenCreate | Sign::CreateThenDelete => Some(Color::Red),
+            Sign::Change => Some(Color::Yellow),
             Sign::Read | Sign::Invoke => Some(Color::Cyan),
             Sign::Forget => Some(Color::Dim),
         }
@@ -56,6 +57,17 @@ pub(super) struct Line {
     /// Already escaped.
     pub text: String,
     pub color: Option<Color>,
+    /// The parts of the text that stand out on a terminal, from left to right.
+    pub highlights: Vec<Highlight>,
+    /// Whether the text may be wrapped. A value never is, because that would change how it reads.
+    pub is_prose: bool,
+}
+
+/// A part of a line that is bold, and has a colour of its own.
+#[derive(Clone, Debug)]
+pub(super) struct Highlight {
+    pub bytes: Range<usize>,
+    pub color: Color,
 }
 
 impl Line {
@@ -64,7 +76,34 @@ impl Line {
             indent,
             sign,
             text: text.into(),
-            color: None,
+            ..Self::default()
+        }
+    }
+
+    /// A line of words, which may be wrapped.
+    pub fn prose(indent: usize, sign: Sign, text: impl Into<String>) -> Self {
+        Self {
+            is_prose: true,
+            ..Self::new(indent, sign, text)
+        }
+    }
+
+    /// Makes the text from the byte `start` on red, because it tells of a deletion or a replacement.
+    pub fn alarm_from(&mut self, start: usize) {
+        self.highlights.push(Highlight {
+            bytes: start..self.text.len(),
+            color: Color::Red,
+        });
+    }
+
+    /// The line in colour. Prose is wrapped at `columns`, and continues further in.
+    pub fn wrapped(&self, paint: Paint, columns: Option<usize>) -> String {
+        let line = self.painted(paint);
+        match columns {
+            Some(columns) if self.is_prose => {
+                wrap_line(&line, columns, &" ".repeat(self.indent + 4))
+            }
+            _ => line,
         }
     }
 
@@ -77,18 +116,28 @@ impl Line {
     /// Appends the line in colour, without trailing white space or a line break.
     fn write(&self, out: &mut String, paint: Paint) {
         let start = out.len();
-        let painted = |color: Option<Color>, text| {
-            color.map_or(Cow::Borrowed(text), |color| paint.paint(color, text))
+        let write = |out: &mut String, color: Option<Color>, text: &str| match color {
+            Some(color) => out.push_str(&paint.paint(color, text)),
+            None => out.push_str(text),
         };
         out.extend(iter::repeat_n(
             ' ',
             (self.indent + 1).saturating_sub(self.sign.text().len()),
         ));
-        out.extend([
-            &*painted(self.sign.color(), self.sign.text()),
-            " ",
-            &*painted(self.color, &self.text),
-        ]);
+        write(out, self.sign.color(), self.sign.text());
+        out.push(' ');
+
+        let mut written = 0;
+        for Highlight { bytes, color } in &self.highlights {
+            if let Some(before) = self.text.get(written..bytes.start)
+                && let Some(highlighted) = self.text.get(bytes.clone())
+            {
+                write(out, self.color, before);
+                out.push_str(&paint.strong(*color, highlighted));
+                written = bytes.end;
+            }
+        }
+        write(out, self.color, &self.text[written..]);
         out.truncate(start + out[start..].trim_end().len());
     }
 }

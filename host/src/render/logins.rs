@@ -6,6 +6,7 @@ use std::collections::HashMap;
 use pravo_diag::Diagnostic;
 use pravo_model::provider::FAILED_LOGIN;
 
+use super::provider_text::MARGIN;
 use super::text::some_of;
 
 /// How many other resources the error names.
@@ -18,6 +19,7 @@ pub(crate) fn once(diagnostics: Vec<Diagnostic>) -> Vec<Diagnostic> {
     let mut positions = HashMap::new();
     for diagnostic in diagnostics {
         let line = diagnostic.detail.lines().next();
+        let line = line.map(|line| line.trim_start_matches(MARGIN));
         let position = line
             .filter(|line| diagnostic.is_error() && line.starts_with(FAILED_LOGIN))
             .map(|line| *positions.entry(line.to_owned()).or_insert(kept.len()));

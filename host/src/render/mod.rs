@@ -5,10 +5,13 @@
 //!
 //! A plan becomes a list of entries (`outline`, `entry`), each with a tree of its differences
 //! ([`diff`]). [`plan`] prints the entries for the terminal, [`markdown`] for a pull request, and
-//! `html` for a browser.
+//! `html` for a browser. `recap` repeats the most important entries above the question.
+//!
+//! `diagnostics` prepares errors and warnings for people, and `wrap` fits prose to a terminal.
 
 pub(crate) mod activity;
 pub(crate) mod deletions;
+pub(crate) mod diagnostics;
 pub mod diff;
 pub mod document;
 mod entry;
@@ -28,7 +31,9 @@ mod outline;
 pub mod paint;
 mod parallel;
 pub mod plan;
+pub(crate) mod provider_text;
 pub(crate) mod published;
+pub(crate) mod recap;
 pub(crate) mod repeated;
 pub mod run;
 pub(crate) mod schema;
@@ -38,5 +43,6 @@ pub mod time;
 pub mod value;
 pub(crate) mod warnings;
 pub mod why;
+pub(crate) mod wrap;
 
 pub use crate::compat::sensitive;

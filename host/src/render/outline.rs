@@ -106,7 +106,7 @@ pub(super) fn unfolded(
         .collect()
 }
 
-fn explained_entry(
+pub(super) fn explained_entry(
     change: &ResourceChange,
     reasons: Option<&ReasonIndex<'_>>,
     format: PlanFormat,

@@ -12,15 +12,18 @@ use pravo_workspace::tfstate::TerraformAddresses;
 
 use super::diff::DiffStyle;
 use super::entry::PlanEntry;
-use super::line::write_lines;
 use super::marks::Marks;
 use super::outline;
 use super::paint::{Color, Paint};
 use super::parallel;
 use super::published::ValueChanges;
 use super::text::{plain_line, some_of};
+use super::wrap::wrap;
 
 pub(super) const PARTIAL: &str = "This plan covers only part of the specification.";
+
+/// The width that a plan is laid out for if a terminal does not tell its own.
+pub(super) const DEFAULT_COLUMNS: usize = 120;
 
 /// How changes are shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -50,6 +53,10 @@ pub(crate) struct PlanFormat {
     pub summary: bool,
     /// Nothing is folded or left out.
     pub full: bool,
+    /// Whether the text has the shorter layout for a terminal.
+    pub is_condensed: bool,
+    /// The width at which the prose in the text is wrapped.
+    pub columns: Option<usize>,
     /// Whether the plan comes from earlier records instead of the specification.
     pub is_undo: bool,
     /// Whether an earlier apply may have caused the drift.
@@ -70,6 +77,11 @@ pub(crate) struct Wording {
 }
 
 impl Wording {
+    /// Whether pravo runs under the name `terraform` or `tofu`.
+    pub(crate) fn is_terraform_mode(self) -> bool {
+        self.addresses.is_some()
+    }
+
     /// The address of an object as it is shown, and the name in the first line of its body.
     pub(super) fn names(self, address: &Address, kind: Kind, type_name: &str) -> (String, String) {
         match self
@@ -206,11 +218,10 @@ pub(crate) fn changes_text(
     format: PlanFormat,
 ) -> String {
     let mut out = entries_text(outline::entries(plan, values, format), format);
-    out.extend(
-        totals(plan, values, format)
-            .into_iter()
-            .map(|line| line + "\n"),
-    );
+    for line in totals(plan, values, format) {
+        out.push_str(&wrap(&line, format.columns.unwrap_or(usize::MAX)));
+        out.push('\n');
+    }
     out
 }
 
@@ -226,13 +237,16 @@ fn entries_text(mut entries: Vec<PlanEntry>, format: PlanFormat) -> String {
     }
     let texts = parallel::map(&entries, |entry| {
         let lines = if format.summary {
-            entry.summary()
+            entry.summary(format.columns.unwrap_or(usize::MAX))
+        } else if format.is_condensed {
+            entry.condensed_lines(format.columns.unwrap_or(DEFAULT_COLUMNS))
         } else {
             entry.lines()
         };
-        let mut text = String::new();
-        write_lines(&mut text, &lines, format.view.paint);
-        text
+        lines
+            .iter()
+            .map(|line| line.wrapped(format.view.paint, format.columns) + "\n")
+            .collect::<String>()
     });
     let mut out = texts.concat();
     if format.summary && !entries.is_empty() {
@@ -241,8 +255,8 @@ fn entries_text(mut entries: Vec<PlanEntry>, format: PlanFormat) -> String {
     out
 }
 
-/// The lines at the end of a plan.
-pub(super) fn totals(
+/// The lines that count what a plan changes.
+pub(super) fn counts(
     plan: &PlanDocument,
     values: ValueChanges<'_>,
     format: PlanFormat,
@@ -260,7 +274,17 @@ pub(super) fn totals(
     } else if plan.held_back.is_empty() {
         lines.push((wording.no_changes)(plan.graph, paint));
     }
+    lines
+}
 
+/// The lines at the end of a plan.
+pub(super) fn totals(
+    plan: &PlanDocument,
+    values: ValueChanges<'_>,
+    format: PlanFormat,
+) -> Vec<String> {
+    let wording = format.wording;
+    let mut lines = counts(plan, values, format);
     if !plan.held_back.is_empty() {
         lines.push(format!(
             "Held back: {}.",

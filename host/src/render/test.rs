@@ -2,11 +2,11 @@
 
 use std::fmt::{self, Write as _};
 
-use pravo_diag::{Style, render_all};
 use pravo_testing::{Failure, Outcome, TestReport};
 use pravo_workspace::{CheckedPlan, Error};
 use serde_json::{Value as Json, json};
 
+use super::diagnostics::diagnostics_text;
 use super::document::{Phase, head, write_diagnostics};
 use super::paint::{Color, Paint};
 use super::plan::{PlanFormat, View, changes_text};
@@ -122,12 +122,7 @@ pub(crate) fn failure_text(failure: &Failure, paint: Paint) -> String {
         let _ = writeln!(
             details,
             "{}",
-            render_all(
-                &super::repeated::advise_once(diagnostics, sources),
-                sources,
-                Style { color: paint.color }
-            )
-            .trim()
+            diagnostics_text(diagnostics, sources, Default::default(), paint, None).trim()
         );
     }
 

@@ -103,6 +103,16 @@ pub(crate) fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
+/// Joins the counts that are not zero, as in `2 errors and 1 warning`. `None` if all are zero.
+pub(crate) fn nonzero_counts(counts: &[(usize, &str)]) -> Option<String> {
+    let phrases: Vec<String> = counts
+        .iter()
+        .filter(|(count, _)| *count > 0)
+        .map(|(count, noun)| counted(*count, noun))
+        .collect();
+    (!phrases.is_empty()).then(|| phrases.join(" and "))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

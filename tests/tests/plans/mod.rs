@@ -4,13 +4,16 @@ mod deletion_reasons;
 mod drift;
 mod html;
 mod passed_instances;
+mod provider_text;
 mod references;
 mod review;
 mod rounds;
+mod screens;
 mod secrets;
 mod terminal;
 mod truth;
 
+use pravo_tests::support::guest;
 use pravo_tests::support::sandbox::Sandbox;
 
 const BUNDLED: &str = r#"package demo
@@ -25,6 +28,13 @@ $local: loc.#Provider
 #Password: $random.#Resource.random_password
 "#;
 
+const TRACE: &str = r#"package demo
+import tr "pravo.dev/providers/test/trace"
+$trace: tr.#Provider & {$source: "file:./trace.wasm"}
+#Object: $trace.#Resource.trace_object
+#Echo: $trace.#Resource.trace_echo
+"#;
+
 const APPLY: &str = "apply --auto-approve";
 
 /// A root whose providers stay while its resources are rewritten.
@@ -34,6 +44,15 @@ impl Root {
     fn new(resources: &str) -> Self {
         let root = Self(Sandbox::initialised(BUNDLED));
         root.set(resources);
+        root
+    }
+
+    /// A root with the test provider, whose resources can be updated and can return warnings.
+    fn with_trace(resources: &str) -> Self {
+        let root = Self(Sandbox::with(TRACE));
+        let component = std::fs::read(guest::component("trace")).expect("the guest is built");
+        root.0.write("trace.wasm", component);
+        root.set(resources).run("init --approve");
         root
     }
 

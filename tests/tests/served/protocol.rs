@@ -16,7 +16,48 @@ for_both!(
     unknown_settings_stop_only_what_has_to_be_read,
     a_misspelt_function_is_named,
     every_kind_of_value_keeps_its_type,
+    control_characters_of_a_provider_get_a_warning,
+    a_diagnostic_cannot_command_a_runner,
 );
+
+fn control_characters_of_a_provider_get_a_warning(client: &str) {
+    let Some(project) = installed(client, "trace", &[]) else {
+        return;
+    };
+    let warning = "the provider has put control characters into";
+
+    // These come from the user's own code.
+    project.declare(r#"resource "trace_object" "a" { name = "\u001b[1mbold" }"#);
+    for line in [APPLY, SETTLED] {
+        assert!(!project.run(line).exits(0).stdout.contains(warning));
+    }
+
+    project.sandbox.write("log", "\u{1b}[2J\n");
+    project.declare(
+        r#"provider "trace" { log = "log" }
+data "trace_log" "log" {}
+output "first" { value = data.trace_log.log.lines[0] }"#,
+    );
+    unwrapped(project.run("plan").exits(0)).prints(&[&format!("{warning} lines"), r"\x1b[2J"]);
+}
+
+fn a_diagnostic_cannot_command_a_runner(client: &str) {
+    let Some(project) = installed(client, "trace", &[]) else {
+        return;
+    };
+    project.declare(
+        r#"resource "trace_object" "a" {
+  name     = "a"
+  behavior = "warn"
+  list     = ["A note"]
+  input    = "see ##vso[task.complete]"
+}"#,
+    );
+    project
+        .run("plan")
+        .exits(0)
+        .prints(&[r"see ##vso\u005btask.complete]"]);
+}
 
 fn data_sources_ephemerals_functions_and_write_only_attributes(client: &str) {
     let allow = r#"fs: [{path: "log", access: "write", during_plan: true}]"#;

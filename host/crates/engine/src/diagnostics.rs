@@ -15,6 +15,37 @@ pub(crate) const DEFERRED: &str = "provider.deferred";
 /// The code of the error for a call that lacked a grant.
 pub const DENIED: &str = "provider.denied";
 
+/// The code of the error for a call that has failed.
+fn failure_code(kind: FailureKind) -> &'static str {
+    match kind {
+        FailureKind::Unavailable => "provider.unavailable",
+        FailureKind::Crashed => "provider.crashed",
+        FailureKind::TimedOut => "provider.timed_out",
+        FailureKind::Limit => "provider.limit",
+        FailureKind::Denied => DENIED,
+        FailureKind::Invalid => "provider.invalid",
+        FailureKind::Cancelled => "provider.cancelled",
+    }
+}
+
+/// Whether a diagnostic passes on text that a provider has written: a message of its own, or what
+/// it printed before it failed.
+pub fn quotes_provider(diagnostic: &Diagnostic) -> bool {
+    const WITH_OUTPUT: [FailureKind; 6] = [
+        FailureKind::Unavailable,
+        FailureKind::Crashed,
+        FailureKind::TimedOut,
+        FailureKind::Limit,
+        FailureKind::Invalid,
+        FailureKind::Cancelled,
+    ];
+    let code = diagnostic.code.as_str();
+    code.ends_with(codes::REJECTED_SUFFIX)
+        || code.ends_with(codes::WARNING_SUFFIX)
+        || [codes::PLAN_DEPRECATED, DEFERRED].contains(&code)
+        || WITH_OUTPUT.map(failure_code).contains(&code)
+}
+
 /// Builds the diagnostics for one address, with its secrets removed. They have a path, which
 /// [`locate`] later turns into a position.
 #[derive(Clone)]
@@ -183,15 +214,7 @@ impl DiagnosticReporter {
 
     /// The error for a failed call.
     pub(crate) fn failed(&self, failure: &ProviderFailure) -> Diagnostic {
-        let code = match failure.kind {
-            FailureKind::Unavailable => "provider.unavailable",
-            FailureKind::Crashed => "provider.crashed",
-            FailureKind::TimedOut => "provider.timed_out",
-            FailureKind::Limit => "provider.limit",
-            FailureKind::Denied => DENIED,
-            FailureKind::Invalid => "provider.invalid",
-            FailureKind::Cancelled => "provider.cancelled",
-        };
+        let code = failure_code(failure.kind);
         let diagnostic = Diagnostic::error(
             code,
             format!("{}: {}", self.address, self.redact(&failure.message)),

@@ -86,7 +86,7 @@ pub use undo::Undo;
 #[doc(hidden)]
 pub use self::{
     apply::{ApplyRun, EvaluatedAhead, Reviewer},
-    diagnostics::DENIED,
+    diagnostics::{DENIED, quotes_provider},
     engine::Engine,
     front_end::FrontEnd,
     front_end::known_objects::{KnownObject, KnownObjects},

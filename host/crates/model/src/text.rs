@@ -1,6 +1,7 @@
 //! Makes untrusted text safe to show: limited in length, and without control characters that a
 //! terminal would interpret.
 
+use std::borrow::Cow;
 use std::fmt::Write;
 
 /// Marks text that was truncated.
@@ -44,6 +45,53 @@ fn escape(text: &str, limit: usize, keep: impl Fn(char) -> bool) -> String {
         }
     }
     shown
+}
+
+/// Escapes what the runners of GitHub Actions and Azure Pipelines would take for a command.
+///
+/// A runner obeys `##[` and `##vso[` anywhere in a line, and `::name::` at its start. One character
+/// of each marker is written as `\uXXXX`, so a quoted string still stands for the same value.
+#[doc(hidden)]
+pub fn escape_runner_commands(text: &str) -> Cow<'_, str> {
+    if !text.contains("##") && !text.contains("::") {
+        return Cow::Borrowed(text);
+    }
+
+    let mut escaped = String::with_capacity(text.len());
+    // The runners also end a line at a carriage return.
+    for line in text.split_inclusive(['\n', '\r']) {
+        let (indentation, mut rest) = line.split_at(line.len() - line.trim_start().len());
+        escaped.push_str(indentation);
+
+        // Without a second `::`, the line is no command. It may be an address such as `::1`.
+        if let Some(command) = rest.strip_prefix("::")
+            && command.contains("::")
+        {
+            escaped.push_str("\\u003a:");
+            rest = command;
+        }
+
+        for (index, piece) in rest.split('[').enumerate() {
+            if index > 0 {
+                let bracket = if ends_with_runner_prefix(&escaped) {
+                    "\\u005b"
+                } else {
+                    "["
+                };
+                escaped.push_str(bracket);
+            }
+            escaped.push_str(piece);
+        }
+    }
+    Cow::Owned(escaped)
+}
+
+/// Whether a `[` after `text` would start a command for a runner.
+fn ends_with_runner_prefix(text: &str) -> bool {
+    ["##", "##vso"].iter().any(|prefix| {
+        text.get(text.len().saturating_sub(prefix.len())..)
+            .is_some_and(|end| end.eq_ignore_ascii_case(prefix))
+    })
 }
 
 /// Whether a character changes the text direction, which can make one string look like another.

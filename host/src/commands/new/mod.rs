@@ -40,7 +40,7 @@ pub(super) fn run(startup: &Startup, New { path, template }: &New) -> Outcome {
         Ok(()) => create(&path.join("gateway.cue"), &template.gateway())?,
         Err(reason) => terminal.note(&format!("Note: the gateway is left off: {reason}.")),
     }
-    terminal.print(&next_steps(path, &template));
+    terminal.print_wrapped(&next_steps(path, &template));
     Ok(Done::Success)
 }
 

@@ -19,6 +19,7 @@ use crate::render::document::head;
 use crate::render::schema::offers;
 use crate::render::text::plain_json;
 use crate::render::text::plain_line;
+use crate::terminal::Terminal;
 
 /// Describes a provider as text, as JSON or as its generated CUE package. `provider` names one of
 /// the root's binaries, or a component.
@@ -28,12 +29,18 @@ pub(super) async fn run(
     json: bool,
     cue: bool,
 ) -> Outcome {
+    let print = if json || cue {
+        Terminal::print_exact
+    } else {
+        Terminal::print
+    };
+
     if let Some(BinaryProvider {
         package, providers, ..
     }) = binary(context, provider)?
     {
         let schema = providers.schema(&package.to_string())?;
-        context.terminal.print(&match (json, cue) {
+        let text = match (json, cue) {
             (true, _) => format!(
                 "{}\n",
                 plain_json(&binary_document(&package, &schema).to_string())
@@ -46,7 +53,8 @@ pub(super) async fn run(
                 pravo_legacy::default_grants(&package.short()),
                 offered_types(&schema)
             ),
-        });
+        };
+        print(&context.terminal, &text);
         return Ok(Done::Success);
     }
 
@@ -61,7 +69,7 @@ pub(super) async fn run(
         (_, true) => provider_package(&manifest.package.to_string(), &schema, &Selection::All),
         _ => component_text(&manifest, hash, &schema),
     };
-    context.terminal.print(&text);
+    print(&context.terminal, &text);
     Ok(Done::Success)
 }
 

@@ -47,7 +47,7 @@ pub(super) async fn run(
         ..
     } = &export;
     if file.as_os_str() == "-" {
-        context.terminal.print(text);
+        context.terminal.print_exact(text);
     } else {
         write(&context.directory().join(file), file, &export, *overwrite)?;
         loader.keep_out_of_git(file);

@@ -18,6 +18,12 @@ const NEAR_BYTES: usize = 30;
 const LONG_BYTES: usize = 200;
 /// How much is shown of a string that is added or removed.
 const MOST_BYTES: usize = 2_000;
+/// The changed part of a string is highlighted if either version is at least this long.
+const LEAST_HIGHLIGHTED_BYTES: usize = 20;
+/// Nothing is highlighted if the versions have fewer bytes in common, including their quotes.
+const LEAST_COMMON_BYTES: usize = 8;
+/// A highlight grows by at most this many bytes to cover a whole word.
+const LONGEST_WORD: usize = 12;
 
 /// Shows a string that is added, removed or kept: as a heredoc if it has several lines, and
 /// otherwise in quotes, shortened if it is very long.
@@ -53,8 +59,55 @@ pub(super) fn change(old: &str, new: &str, style: DiffStyle) -> DiffNode {
     } else if style.shortens() && old.len().min(new.len()) > LONG_BYTES {
         changed_part(old, new)
     } else {
-        DiffNode::new(Sign::Change, format!("{} -> {}", quote(old), quote(new)))
+        old_to_new(&quote(old), &quote(new))
     }
+}
+
+/// The node `old -> new` for two quoted strings, in which their differences are marked.
+fn old_to_new(old: &str, new: &str) -> DiffNode {
+    let text = format!("{old} -> {new}");
+    let new_start = text.len() - new.len();
+    let differences = match differing_bytes(old, new) {
+        Some([old, new]) => vec![old, new_start + new.start..new_start + new.end],
+        None => Vec::new(),
+    };
+    DiffNode {
+        differences,
+        ..DiffNode::new(Sign::Change, text)
+    }
+}
+
+/// The bytes of `old` and of `new` that lie between their common start and their common end. `None`
+/// if the difference is plain to see, because the strings are short or have little in common.
+fn differing_bytes(old: &str, new: &str) -> Option<[Range<usize>; 2]> {
+    if old.len().max(new.len()) < LEAST_HIGHLIGHTED_BYTES {
+        return None;
+    }
+    let start = common_bytes(old.chars(), new.chars());
+    let tail = common_bytes(old[start..].chars().rev(), new[start..].chars().rev());
+    if start + tail < LEAST_COMMON_BYTES {
+        return None;
+    }
+
+    // A whole word or number is easier to read than the characters in it that differ.
+    let end = old.len() - tail;
+    let start = start - rest_of_word(old[..start].chars().rev());
+    let tail = tail - rest_of_word(old[end..].chars());
+    Some([start..old.len() - tail, start..new.len() - tail])
+}
+
+/// The number of bytes in which two sequences agree before they first differ.
+fn common_bytes(old: impl Iterator<Item = char>, new: impl Iterator<Item = char>) -> usize {
+    old.zip(new)
+        .take_while(|(old, new)| old == new)
+        .map(|(c, _)| c.len_utf8())
+        .sum()
+}
+
+/// The number of bytes up to the end of a word, or zero if it is as long as a hash.
+fn rest_of_word(characters: impl Iterator<Item = char>) -> usize {
+    let length = characters.take_while(char::is_ascii_alphanumeric).count();
+    if length <= LONGEST_WORD { length } else { 0 }
 }
 
 pub(super) fn is_multiline(text: &str) -> bool {
@@ -93,7 +146,7 @@ fn changed_part(old: &str, new: &str) -> DiffNode {
         (hidden > 0).then(|| format!("({} hidden)", counted(hidden, "unchanged character")));
     DiffNode {
         remark,
-        ..DiffNode::new(Sign::Change, format!("{} -> {}", part(old), part(new)))
+        ..old_to_new(&part(old), &part(new))
     }
 }
 
@@ -126,11 +179,33 @@ fn changed_lines(old: &str, new: &str) -> Vec<DiffNode> {
                     .map(|line| endings.line(Sign::Keep, line)),
             );
         } else {
-            nodes.extend(old.iter().map(|line| endings.line(Sign::Remove, line)));
-            nodes.extend(new.iter().map(|line| endings.line(Sign::Add, line)));
+            let mut removed: Vec<_> = old
+                .iter()
+                .map(|line| endings.line(Sign::Remove, line))
+                .collect();
+            let mut added: Vec<_> = new
+                .iter()
+                .map(|line| endings.line(Sign::Add, line))
+                .collect();
+            mark_edited_lines(&mut removed, &mut added);
+            nodes.extend(removed.into_iter().chain(added));
         }
     }
     nodes
+}
+
+/// Marks the differences within lines. Only if as many lines are added as removed is it clear which
+/// lines belong together.
+fn mark_edited_lines(removed: &mut [DiffNode], added: &mut [DiffNode]) {
+    if removed.len() != added.len() {
+        return;
+    }
+    for (old, new) in removed.iter_mut().zip(added) {
+        if let Some([in_old, in_new]) = differing_bytes(&old.text, &new.text) {
+            old.differences.push(in_old);
+            new.differences.push(in_new);
+        }
+    }
 }
 
 fn has_mixed_endings(text: &str) -> bool {

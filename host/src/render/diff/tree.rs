@@ -1,6 +1,8 @@
 //! The tree of a diff, and its layout as lines.
 
-use crate::render::line::{Line, Sign};
+use std::ops::Range;
+
+use crate::render::line::{Highlight, Line, Sign};
 use crate::render::paint::Color;
 use crate::render::text::{counted, some_of};
 
@@ -27,6 +29,8 @@ pub(in crate::render) struct DiffNode {
     pub(super) sign: Sign,
     pub(super) place: NodePosition,
     pub(super) text: String,
+    /// The bytes of `text` in which the old and the new version of a long string differ.
+    pub(super) differences: Vec<Range<usize>>,
     pub(super) block: Option<NodeBlock>,
     /// Whether the value changes as a whole, so that the block shows only one side of the change.
     pub(super) changes_whole: bool,
@@ -99,6 +103,9 @@ impl DiffNode {
     /// Puts text before and after the value.
     pub(super) fn between(mut self, before: &str, after: &str) -> Self {
         self.text.insert_str(0, before);
+        for bytes in &mut self.differences {
+            *bytes = bytes.start + before.len()..bytes.end + before.len();
+        }
         self.block
             .as_mut()
             .map_or(&mut self.text, |block| &mut block.closing)
@@ -233,24 +240,30 @@ impl Diff {
             } else {
                 ""
             };
-            let mut text = format!(
+            let text = format!(
                 "{head}{}{}",
                 node.text,
                 if node.block.is_none() { comma } else { "" }
             );
+            let highlights = node.differences.iter().map(|bytes| Highlight {
+                bytes: head.len() + bytes.start..head.len() + bytes.end,
+                color: Color::Yellow,
+            });
+            let mut line = Line {
+                color: (node.place == NodePosition::Note).then_some(Color::Dim),
+                highlights: highlights.collect(),
+                ..Line::new(indent, node.sign, text)
+            };
             if node.forces {
-                text.extend([" # ", "forces replacement"]);
+                let start = line.text.len() + " ".len();
+                line.text.push_str(" # forces replacement");
+                line.alarm_from(start);
             }
             if let Some(remark) = &node.remark {
-                text.extend([" # ", remark.as_str()]);
+                line.text.extend([" # ", remark.as_str()]);
             }
 
-            lines.push(Line {
-                indent,
-                sign: node.sign,
-                text,
-                color: (node.place == NodePosition::Note).then_some(Color::Dim),
-            });
+            lines.push(line);
             if let Some(block) = &node.block {
                 self.lay_out(&block.nodes, indent + 4, 0, lines);
                 lines.push(Line::new(

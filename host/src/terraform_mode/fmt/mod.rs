@@ -123,7 +123,7 @@ impl Fmt {
                     differs |= report.differs;
                     held_back.push_str(&report.output);
                 }
-                Ok(report) => terminal.print(&report.output),
+                Ok(report) => terminal.print_exact(&report.output),
                 Err(failure) => {
                     has_failed = true;
                     terminal.report(&failure.diagnostics, &failure.sources);

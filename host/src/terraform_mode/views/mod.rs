@@ -65,10 +65,14 @@ pub(super) async fn print(startup: &Startup, view: View) -> Outcome {
         View::State => terminal.json(&state::current(&loader)?),
         View::Outputs { name, format } => {
             let stored = loader.project_state()?.outputs()?;
-            terminal.print(&match name {
+            let text = match name {
                 Some(name) => outputs::one(&stored, &name, format)?,
                 None => outputs::all(&stored, format)?,
-            });
+            };
+            match format {
+                OutputFormat::Text => terminal.print(&text),
+                OutputFormat::Json | OutputFormat::Raw => terminal.print_exact(&text),
+            }
         }
         View::Addresses(wanted) => terminal.print(&addresses::list(&loader, &wanted)?),
         View::Removal(wanted) => {
@@ -80,7 +84,7 @@ pub(super) async fn print(startup: &Startup, view: View) -> Outcome {
         View::StateFile => {
             if loader.project_state()?.exists()? {
                 let export = loader.export_tfstate(&[]).await?;
-                terminal.print(&export.text);
+                terminal.print_exact(&export.text);
                 terminal.report(&export.warnings, &SourceMap::new());
             }
         }

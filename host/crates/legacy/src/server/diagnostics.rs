@@ -1,9 +1,11 @@
 //! The diagnostics of a call, and their paths in the protocol's form.
 
 use pravo_model::provider::{Called, ProviderDiagnostic, ProviderFailure};
+use pravo_model::text::escape_runner_commands;
 use pravo_model::{Path, PathStep, Type, Value};
 use pravo_secrets::Secrets;
 
+use super::control_characters::AcceptedStrings;
 use crate::proto::diagnostic::Severity;
 use crate::proto::step::Selector;
 use crate::proto::{AttributePath, Diagnostic, Step};
@@ -21,6 +23,8 @@ pub(super) struct CallReport {
     pub(super) subject: Option<Type>,
     /// The sensitive values of the call and of the provider's settings.
     pub(super) secrets: Secrets,
+    /// The strings whose control characters do not come from the provider, or are never printed.
+    pub(super) accepted_strings: AcceptedStrings,
 }
 
 impl CallReport {
@@ -28,6 +32,7 @@ impl CallReport {
     pub(super) fn hide(&mut self, value: &Value, paths: &[Path]) {
         for secret in paths.iter().filter_map(|path| value.get(path)) {
             self.secrets.add(secret);
+            self.accepted_strings.accept(secret);
         }
     }
 
@@ -103,8 +108,8 @@ impl CallReport {
             };
             Diagnostic {
                 severity: severity.into(),
-                summary: diagnostic.summary,
-                detail: diagnostic.detail,
+                summary: escape_runner_commands(&diagnostic.summary).into_owned(),
+                detail: escape_runner_commands(&diagnostic.detail).into_owned(),
                 attribute: Some(path(&diagnostic.path, &subject))
                     .filter(|path| !path.steps.is_empty()),
             }

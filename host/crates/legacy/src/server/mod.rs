@@ -10,6 +10,7 @@
 //! | Which types cannot be served? | `support` |
 //! | How are schemas, values and diagnostics converted? | `schema`, `values`, `diagnostics` |
 
+mod control_characters;
 mod diagnostics;
 mod listener;
 mod resources;

@@ -414,7 +414,7 @@ impl PluginService {
             .join("\n");
         FunctionResponse {
             error: result.is_none().then_some(FunctionError {
-                text,
+                text: pravo_model::text::escape_runner_commands(&text).into_owned(),
                 function_argument: None,
             }),
             result,

@@ -65,6 +65,7 @@ impl<'a> ValueCodec<'a> {
         };
         if let Ok(value) = wire::decode(Some(&encoded), self.kind, &[]) {
             self.hide_secrets(&value, report);
+            report.accepted_strings.accept(&value);
         }
     }
 
@@ -86,6 +87,7 @@ impl<'a> ValueCodec<'a> {
         })?;
         self.collect_msgpack(&mut encoded.msgpack.as_slice(), self.kind, &[]);
         self.hide_secrets(&value, report);
+        report.accepted_strings.accept(&value);
         Ok(value)
     }
 
@@ -93,6 +95,9 @@ impl<'a> ValueCodec<'a> {
     /// the request is encoded exactly as it arrived.
     pub(super) fn encode(&self, value: &Value, report: &mut CallReport) -> Outcome<DynamicValue> {
         self.hide_secrets(value, report);
+        let warning = report.accepted_strings.warning(value);
+        report.diagnostics.extend(warning);
+
         let mut bytes = Vec::new();
         if self.arrived.is_empty() || self.write(&mut bytes, value, self.kind, &[]).is_none() {
             let plain = wire::encode(value, self.kind).map_err(|error| report.bug(&error.message));

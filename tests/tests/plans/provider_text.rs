@@ -1,0 +1,121 @@
+//! Text from a provider or a value cannot command a CI runner, or pass for pravo's own.
+
+use serde_json::Value as Json;
+
+use super::{APPLY, Root};
+
+const COMMANDS: &str = "text\n::notice::a\n \t::add-mask::b\nsee ##[warning]c\nsee ###VSO[task.setvariable variable=d]1\n::1 localhost";
+
+/// A resource whose plan has these warnings, each with the same detail.
+fn warning_resource(summaries: &[String], detail: &str) -> String {
+    let summaries = Json::from(summaries);
+    let detail = Json::from(detail);
+    format!(
+        r#"_summaries: {summaries}
+    _detail: {detail}
+    a: #Object & {{name: "a", behavior: "warn", list: _summaries, input: _detail}}"#
+    )
+}
+
+#[track_caller]
+fn assert_harmless(output: &str) {
+    for line in output.to_lowercase().split(['\n', '\r']) {
+        let command = line.trim_start().strip_prefix("::");
+        let is_obeyed = command.is_some_and(|command| command.contains("::"))
+            || line.contains("##[")
+            || line.contains("##vso[");
+        assert!(!is_obeyed, "{line}");
+    }
+}
+
+#[test]
+fn no_output_for_people_has_a_command_for_a_runner() {
+    let resource = warning_resource(&["see ##[error]e".to_owned()], COMMANDS);
+    let root = Root::with_trace(&format!("{resource}\n$publish: text: a.input"));
+    let lines = [
+        "plan --out saved",
+        "plan --full",
+        "show saved --markdown",
+        APPLY,
+        "show",
+        "state show a",
+        "output",
+        "output a.output",
+    ];
+    for line in lines {
+        let output = root.run(line);
+        assert_harmless(&output);
+        assert!(
+            output.contains(r"see ##\u005bwarning]c"),
+            "{line}: {output}"
+        );
+        assert!(output.contains(" ::1 localhost"), "{line}: {output}");
+    }
+
+    // An error quotes both a value and a line of the code.
+    root.set(r####"b: "##vso[task.complete]" & 1"####);
+    assert_harmless(&root.exits(1, "plan"));
+}
+
+#[test]
+fn data_for_programs_is_exact() {
+    let root = Root::with_trace(&warning_resource(&[], COMMANDS));
+    root.run(APPLY);
+    let stdout = |line| root.0.pravo(line).exits(0).stdout;
+
+    assert_eq!(stdout("output --raw a.output"), COMMANDS);
+    assert_eq!(
+        stdout("output --json a.output").trim_end(),
+        Json::from(COMMANDS).to_string()
+    );
+    root.0
+        .write("data/value.json", Json::from(COMMANDS).to_string());
+    for line in ["show --json", "eval data/value.json"] {
+        assert!(stdout(line).contains("see ##[warning]c"), "{line}");
+    }
+}
+
+#[test]
+fn a_warning_cannot_hide_a_deletion_from_the_question() {
+    let root = Root::with_trace("database: #Echo");
+    root.run(APPLY);
+    let forged = "Plan: 0 to add, 2 to change, 0 to destroy.";
+    root.set(&warning_resource(
+        &["A note".to_owned()],
+        &format!("text{}{forged}", "\n".repeat(200)),
+    ));
+
+    let ran = root.0.pravo("apply").exits(1);
+    let ran = ran.says(&[&format!("\n  │ text\n  │\n  │ {forged}\n")]);
+    let (_, after_warning) = ran.stderr.split_once(forged).unwrap();
+    let expected = [
+        "State: pravo.state",
+        "1 warning",
+        "1 to destroy",
+        "delete  database",
+        "Do you want",
+    ];
+    let positions = expected.map(|text| after_warning.find(text).unwrap());
+    assert!(positions.is_sorted(), "{after_warning}");
+}
+
+#[test]
+fn the_lines_of_a_provider_are_limited() {
+    let summaries: Vec<String> = (0..50).map(|index| format!("note {index}")).collect();
+    let lines: String = (0..1_000).map(|index| format!("line {index}\n")).collect();
+    let root = Root::with_trace(&warning_resource(&summaries, &lines));
+
+    let ran = root.0.pravo("plan").exits(0).says(&[
+        "  │ line 23\n  (964 lines hidden; --json shows everything)\n  │ line 988\n",
+        "Not shown: 43 more warnings from providers.",
+    ]);
+    assert!(ran.stderr.lines().count() < 350);
+    root.0
+        .pravo("plan --json")
+        .exits(0)
+        .prints(&["note 49", "line 500"]);
+
+    // One long line would fill the screen as well.
+    root.set(&warning_resource(&summaries[..1], &"long ".repeat(10_000)));
+    assert!(root.0.pravo("plan").exits(0).stderr.len() < 3_000);
+}
