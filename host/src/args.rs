@@ -9,6 +9,7 @@ use std::ffi::{OsStr, OsString};
 
 use clap::ArgMatches;
 use clap::error::{ContextKind, ErrorKind};
+use pravo_workspace::repository::is_pattern;
 
 pub use crate::compat::args::{Cli, Command, Global, parse};
 pub use crate::evaluation::Evaluation;
@@ -51,11 +52,32 @@ pub(crate) fn matches(
     }
 }
 
-/// Adds the second dash to long options that have only one.
+/// Adds the second dash to long options that have only one, and `--roots` to a pattern of roots.
 pub fn rewrite(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
     // Building the definition takes longer than parsing, and most command lines do not need it.
     let names = LazyCell::new(long_names);
-    with_second_dashes(arguments, &|name| names.contains(name))
+    let mut arguments = with_second_dashes(arguments, &|name| names.contains(name));
+    name_root_patterns(&mut arguments);
+    arguments
+}
+
+/// Turns a pattern such as `./...` into `--roots=./...`, for the commands that have this option.
+/// Their positional arguments have other meanings, and other rules.
+fn name_root_patterns(arguments: &mut [OsString]) {
+    for index in 1..arguments.len() {
+        let (before, rest) = arguments.split_at_mut(index);
+        let is_candidate = |text: &&str| is_pattern(text) && !text.starts_with('-');
+        let Some(pattern) = rest[0].to_str().filter(is_candidate) else {
+            continue;
+        };
+
+        // The option is refused if the command lacks it, or if the argument is an option's value.
+        let option = OsString::from(format!("--roots={pattern}"));
+        let attempt = before.iter().chain([&option]);
+        if Invocation::definition().try_get_matches_from(attempt).is_ok() {
+            rest[0] = option;
+        }
+    }
 }
 
 /// The names and aliases of the long options of all commands, without their dashes.

@@ -35,6 +35,8 @@ pub(crate) struct CommandContext {
     /// The loader for the root, without any tags.
     pub(crate) base: Loader,
     variables: Vec<VariableOption>,
+    /// Whether `base` already has its share of the command line, as one of several roots.
+    has_parameters: bool,
 }
 
 /// Derives the trust level from `PRAVO_APPROVALS`. An empty value is treated as a path, so that a
@@ -72,6 +74,7 @@ impl Startup {
             interrupt: self.interrupt.clone(),
             base,
             variables: self.variables.clone(),
+            has_parameters: false,
         })
     }
 }
@@ -81,8 +84,22 @@ impl CommandContext {
         self.base.directory()
     }
 
+    /// The context for one of several roots, whose `loader` has the parameters to use.
+    pub(crate) fn for_root(&self, loader: Loader, terminal: Arc<Terminal>) -> Self {
+        Self {
+            terminal,
+            interrupt: self.interrupt.clone(),
+            base: loader,
+            variables: Vec::new(),
+            has_parameters: true,
+        }
+    }
+
     /// A loader with the tags, variables and limits of the command line.
     pub(crate) fn loader(&self, evaluation: &Evaluation) -> Loader {
+        if self.has_parameters {
+            return self.base.clone();
+        }
         let mut parameters = evaluation.parameters();
         parameters.variables.clone_from(&self.variables);
         self.base.clone().with_parameters(parameters)

@@ -7,6 +7,7 @@
 //! | Question | Module |
 //! |---|---|
 //! | Which options does a command have, and what does it print? | `commands`, one file each; `cli` lists them |
+//! | What do they print for several roots, as with `./...`? | `commands::repository` |
 //! | Where do `-var`, `module.web` and `TF_CLI_ARGS` come in? | `terraform` |
 //! | What happens if the program is called `terraform`? | `terraform_mode` |
 //! | How does `PRAVO_APPROVALS` become a trust level? | `context` |

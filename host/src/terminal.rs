@@ -33,6 +33,13 @@ const DEFAULT_COLUMNS: usize = 78;
 /// The maximum length of a line of input.
 const MAXIMUM_LINE: u64 = 1 << 20;
 
+/// Receives what is written to a [`Terminal::redirected`], in place of the standard streams.
+pub(crate) trait Redirection: std::fmt::Debug + Send + Sync {
+    fn write(&self, to_stdout: bool, text: &str);
+
+    fn json(&self, document: &serde_json::Value);
+}
+
 /// Where a command writes.
 #[derive(Debug)]
 pub struct Terminal {
@@ -65,6 +72,7 @@ pub struct Terminal {
     postponed: Mutex<Vec<Diagnostic>>,
     /// The first error that caused output on stdout to be lost.
     lost: OnceLock<std::io::Error>,
+    redirection: Option<std::sync::Arc<dyn Redirection>>,
 }
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -104,6 +112,19 @@ impl Terminal {
             remarks: Mutex::default(),
             postponed: Mutex::default(),
             lost: OnceLock::new(),
+            redirection: None,
+        }
+    }
+
+    /// A terminal that formats text like this one, but passes it on and never asks.
+    pub(crate) fn redirected(&self, redirection: std::sync::Arc<dyn Redirection>) -> Self {
+        Self {
+            out: self.out,
+            err: self.err,
+            live: false,
+            forbids_input: true,
+            redirection: Some(redirection),
+            ..Self::new(true)
         }
     }
 
@@ -120,7 +141,10 @@ impl Terminal {
 
     /// Writes text for people to stdout or stderr. Any of it may come from a provider or a value,
     /// so the commands of CI runners are escaped.
-    fn write(&self, to_stdout: bool, text: &str) {
+    pub(crate) fn write(&self, to_stdout: bool, text: &str) {
+        if let Some(redirection) = &self.redirection {
+            return redirection.write(to_stdout, text);
+        }
         self.write_exact(to_stdout, &escape_runner_commands(text));
     }
 
@@ -181,6 +205,9 @@ impl Terminal {
 
     /// Writes a JSON document to stdout, on one line.
     pub(crate) fn json(&self, document: &serde_json::Value) {
+        if let Some(redirection) = &self.redirection {
+            return redirection.json(document);
+        }
         self.print_exact(&(crate::render::text::plain_json(&document.to_string()) + "\n"));
     }
 

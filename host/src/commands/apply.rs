@@ -32,7 +32,8 @@ use crate::terminal::Terminal;
 /// `pravo apply`
 #[derive(Clone, Debug, Args)]
 #[command(
-    after_help = "Examples:\n  pravo apply\n  pravo apply --auto-approve\n  pravo apply plan.bin"
+    after_help = "Examples:\n  pravo apply\n  pravo apply --auto-approve\n  pravo apply plan.bin\n  \
+                  pravo apply ./..."
 )]
 pub struct Apply {
     /// A saved plan, which is applied exactly and without confirmation
@@ -53,11 +54,17 @@ pub struct Apply {
     /// Print events as JSON, one object per line
     #[arg(long)]
     pub json: bool,
+    /// The roots to run in.
+    #[command(flatten)]
+    pub(super) roots: super::repository::RootSelection,
 }
 
 /// `pravo destroy`
 #[derive(Clone, Debug, Args)]
-#[command(after_help = "Examples:\n  pravo destroy\n  pravo destroy --target web --auto-approve")]
+#[command(
+    after_help = "Examples:\n  pravo destroy\n  pravo destroy --target web --auto-approve\n  pravo \
+                  destroy ./..."
+)]
 #[command(mut_arg("replace", |option| option.hide(true)), mut_arg("adopt", |option| option.hide(true)))]
 pub struct Destroy {
     /// What to plan.
@@ -72,6 +79,9 @@ pub struct Destroy {
     /// Print events as JSON, one object per line
     #[arg(long)]
     pub json: bool,
+    /// The roots to run in.
+    #[command(flatten)]
+    pub(super) roots: super::repository::RootSelection,
 }
 
 /// `pravo import`
@@ -130,6 +140,7 @@ impl From<Apply> for ApplyOptions {
             destroy,
             auto_approve,
             json,
+            roots: _,
         } = apply;
         Self {
             file,
@@ -150,6 +161,7 @@ impl From<Destroy> for ApplyOptions {
             detail,
             auto_approve,
             json,
+            roots: _,
         } = destroy;
         Self {
             file: None,
@@ -512,7 +524,7 @@ fn report_result(
 }
 
 /// The summary at the end of an apply.
-fn summary(applied: &Applied, destroy: bool, paint: Paint) -> String {
+pub(super) fn summary(applied: &Applied, destroy: bool, paint: Paint) -> String {
     let counts = &applied.transaction;
     let id = counts.id;
     let word = if destroy { "Destroy" } else { "Apply" };

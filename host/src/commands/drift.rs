@@ -14,7 +14,7 @@ use crate::render::plan::{PlanFormat, View, drift_text};
 
 /// `pravo drift`
 #[derive(Clone, Debug, Args)]
-#[command(after_help = "Examples:\n  pravo drift\n  pravo drift --accept")]
+#[command(after_help = "Examples:\n  pravo drift\n  pravo drift --accept\n  pravo drift ./...")]
 #[command(mut_arg("summary", |summary| summary.help("Print one line per object")))]
 pub struct Drift {
     /// Options of the evaluation.
@@ -32,6 +32,9 @@ pub struct Drift {
     /// Show sensitive values
     #[arg(long)]
     pub show_sensitive: bool,
+    /// The roots to run in.
+    #[command(flatten)]
+    pub(super) roots: super::repository::RootSelection,
 }
 
 pub(super) async fn run(context: &CommandContext, arguments: &Drift) -> Outcome {

@@ -21,6 +21,7 @@ pub(crate) mod plan;
 pub(crate) mod planning;
 pub(crate) mod provider;
 pub(crate) mod query;
+pub(crate) mod repository;
 pub(crate) mod show;
 pub(crate) mod state;
 pub(crate) mod test;
@@ -40,6 +41,10 @@ use crate::invocation::Invocation;
 pub(crate) async fn dispatch(startup: &Startup, command: Command) -> Outcome {
     let trust = context::trust(&startup.environment);
     check_allowed(&trust, &command)?;
+    if let Some(outcome) = Box::pin(repository::run(startup, &command)).await {
+        return outcome;
+    }
+
     match command {
         Command::New(arguments) => new::run(startup, &arguments),
         Command::Init(given) => init::run(&startup.enter()?, &given.arguments).await,

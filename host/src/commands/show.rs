@@ -38,7 +38,7 @@ pub struct Show {
     pub markdown: bool,
     /// Print the plan as a self-contained web page, with a search and a graph
     #[arg(long, requires = "file", conflicts_with_all = ["json", "markdown", "summary"])]
-    html: bool,
+    pub(super) html: bool,
     /// How much of the plan to show.
     #[command(flatten)]
     pub detail: Detail,

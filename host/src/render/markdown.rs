@@ -18,7 +18,7 @@ use super::text::{counted, plain_line};
 
 /// The size of the whole comment, less room for its fixed parts. No character is smaller than a
 /// byte.
-const COMMENT_BYTES: usize = 60_000;
+pub(super) const COMMENT_BYTES: usize = 60_000;
 const DESTRUCTIVE_BYTES: usize = 35_000;
 const WARNINGS_BYTES: usize = 6_000;
 const TAGS_BYTES: usize = 2_000;
@@ -336,7 +336,7 @@ fn fitting(
 }
 
 /// Puts text into a code span that it cannot close, on one line and truncated.
-fn code_span(text: &str) -> String {
+pub(super) fn code_span(text: &str) -> String {
     let text = truncated(
         &plain_line(&text.replace(char::is_control, " ")),
         CODE_BYTES,

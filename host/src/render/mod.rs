@@ -35,6 +35,7 @@ pub(crate) mod provider_text;
 pub(crate) mod published;
 pub(crate) mod recap;
 pub(crate) mod repeated;
+pub(crate) mod roots;
 pub mod run;
 pub(crate) mod schema;
 pub(crate) mod test;

@@ -18,6 +18,7 @@ const LAYERS: &[&str] = &[
     "workspace",
     "init",
     "run",
+    "repository",
     "migration",
     "commands",
 ];

@@ -66,6 +66,8 @@ pub const SPECIFICATION_EMPTY: &str = "specification.empty";
 pub const SPECIFICATION_INHERITED_CREDENTIAL: &str = "specification.inherited_credential";
 /// An output cannot be found or computed.
 pub const SPECIFICATION_OUTPUT: &str = "specification.output";
+/// Whether a resource or an attribute exists depends on a value that is not known.
+pub const SPECIFICATION_PRESENCE: &str = "specification.presence";
 /// A provider instance's declaration is invalid.
 pub const SPECIFICATION_PROVIDER: &str = "specification.provider";
 /// A resource refers to its own attribute.

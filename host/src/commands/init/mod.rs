@@ -29,7 +29,7 @@ const MAX_ROUNDS: usize = 8;
 
 /// `pravo init`
 #[derive(Clone, Debug, Args)]
-#[command(after_help = "Example:\n  pravo init --approve")]
+#[command(after_help = "Examples:\n  pravo init --approve\n  pravo init ./...")]
 pub struct Init {
     /// Options of the evaluation.
     #[command(flatten)]
@@ -67,6 +67,9 @@ pub struct Init {
     /// Fail instead of changing .terraform.lock.hcl
     #[arg(long, hide = true)]
     keep_terraform_lock: bool,
+    /// The roots to run in.
+    #[command(flatten)]
+    pub(super) roots: super::repository::RootSelection,
 }
 
 /// Resolves and installs the providers and modules, asks for any approvals that they need, and

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use pravo_specification::Root;
 use pravo_workspace::Loader;
 use pravo_workspace::preview::is_initialised;
+use pravo_workspace::repository::looks_like_root;
 
 use crate::context::trust;
 use crate::cue::arguments::{Inputs, Named, Pattern};
@@ -110,13 +110,4 @@ fn root_in(directory: &Path, base: &Loader) -> Option<FoundRoot> {
         .filter_map(|(_, source)| directory.join(source.path().parent()?).canonicalize().ok())
         .collect();
     (has_lock || root.as_ref().is_some_and(looks_like_root)).then_some(FoundRoot { loader, reads })
-}
-
-/// Whether a package has `$settings`, or has both regular fields and providers or Terraform code.
-fn looks_like_root(root: &Root) -> bool {
-    let fields = root.field_names();
-    let has_providers = !root.requirements().is_empty();
-    let is_regular = |name: &String| !name.starts_with(['#', '_']);
-    fields.contains("$settings")
-        || (has_providers || root.has_terraform()) && fields.iter().any(is_regular)
 }

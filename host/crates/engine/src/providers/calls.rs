@@ -649,6 +649,13 @@ impl ProviderCalls<'_> {
 
     /// Reads a data source.
     pub(crate) async fn read_data(&mut self, config: &Value) -> Result<Value, Failed> {
+        let value = self.read_forecast(config).await?;
+        self.check_known(&value, "read a data source that does not match its schema")?;
+        Ok(value)
+    }
+
+    /// Like [`Self::read_data`], for a provider whose result may contain unknown values.
+    pub(crate) async fn read_forecast(&mut self, config: &Value) -> Result<Value, Failed> {
         let complete = self.validate(config).await?;
         let called = self
             .callee()
@@ -658,7 +665,6 @@ impl ProviderCalls<'_> {
         if value.is_null() {
             return Err(self.bug("the provider read a data source as null", &[]));
         }
-        self.check_known(&value, "read a data source that does not match its schema")?;
         Ok(value)
     }
 }

@@ -79,13 +79,16 @@ impl RunServices {
         self.observer.event(RunEvent::Reading {
             address: subject.address().clone(),
         });
-        let value = ProviderCalls {
+        let mut calls = ProviderCalls {
             provider: &provider,
             subject,
             diagnostics,
-        }
-        .read_data(config)
-        .await?;
+        };
+        let value = if self.pool.providers().gives_forecasts(&subject.binding) {
+            calls.read_forecast(config).await?
+        } else {
+            calls.read_data(config).await?
+        };
         results().insert(subject.address().clone(), (config.clone(), value.clone()));
         Ok(value)
     }

@@ -474,6 +474,14 @@ pub trait Providers: Send + Sync {
             .is_ok_and(|schema| schema.is_pure(data_source))
     }
 
+    /// Whether the data sources of a provider instance may describe the future. A plan then always
+    /// reads them, does not report their changes as drift, and accepts unknown values from them. A
+    /// plan that has used such an unknown value is only for showing, and must not be applied.
+    #[doc(hidden)]
+    fn gives_forecasts(&self, _binding: &ProviderBinding) -> bool {
+        false
+    }
+
     /// Whether a pure data source gives the same result as in earlier runs. That of a mock does
     /// not.
     #[doc(hidden)]

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use pravo_cue::Node;
 use pravo_cue::session::Gap;
-use pravo_diag::{Diagnostic, Span};
+use pravo_diag::{Diagnostic, Span, codes};
 use pravo_model::front_end::Event;
 use pravo_model::schema::Block;
 use pravo_model::specification::{Body, Demand, Kind, Meta, Move, Trigger};
@@ -276,7 +276,7 @@ pub(super) fn check_address_marks(
                 conditions that enclose a resource; fn.Nonsensitive from pravo.dev/fn \
                 takes the mark off a value that is no secret";
     Err(vec![
-        Diagnostic::error("specification.presence", summary)
+        Diagnostic::error(codes::SPECIFICATION_PRESENCE, summary)
             .at(span, "")
             .with_help(help),
     ])
@@ -293,7 +293,7 @@ fn secret_condition(evaluator: &RootEvaluator, resource: &Resource) -> Option<Di
         resource.type_name
     );
     let help = "plans show the outcome of the condition; if that is no secret, use fn.Nonsensitive from pravo.dev/fn";
-    let warning = Diagnostic::warning("specification.presence", summary);
+    let warning = Diagnostic::warning(codes::SPECIFICATION_PRESENCE, summary);
     Some(warning.at_known(evaluator.span(field)).with_help(help))
 }
 
@@ -373,7 +373,7 @@ pub(super) fn unknown_attributes(evaluator: &RootEvaluator, node: Node) -> Diagn
         "the set of attributes of {address} must be known when planning, but it depends on {cause}"
     );
     let help = "write out each attribute, and set it to null instead of omitting it: x: [if c {1}, null][0]";
-    Diagnostic::error("specification.presence", summary)
+    Diagnostic::error(codes::SPECIFICATION_PRESENCE, summary)
         .with_path(address)
         .at_known(at)
         .with_help(help)

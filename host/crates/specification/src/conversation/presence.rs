@@ -3,7 +3,7 @@
 
 use pravo_cue::Node;
 use pravo_cue::session::{Gap, Holds, Place};
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_model::specification::Demand;
 use pravo_model::{Address, Segment};
 
@@ -190,7 +190,7 @@ pub(super) fn unknown_presence(
     );
     let help = "use a value that is written in the specification, or first apply the resource \
                 that it depends on (--target)";
-    Diagnostic::error("specification.presence", summary)
+    Diagnostic::error(codes::SPECIFICATION_PRESENCE, summary)
         .with_path(name)
         .at_known(gap.at.or_else(|| evaluator.span(node)))
         .with_help(help)

@@ -190,6 +190,18 @@ impl Root {
         })
     }
 
+    /// Says that the unknown values for [`Root::read_root`] are those of another root's plan.
+    #[doc(hidden)]
+    pub fn expect_planned_outputs(&mut self) {
+        self.published.are_planned = true;
+    }
+
+    /// The name of the input of a plan that stands for the outputs of the root `name`.
+    #[doc(hidden)]
+    pub fn input_of_root(name: &str) -> String {
+        published::input_name(name)
+    }
+
     /// Overrides `$settings.parallelism`.
     #[doc(hidden)]
     pub fn set_parallelism(&mut self, parallelism: Option<usize>) {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use pravo_cue::session::{Shape, Want, quote};
 use pravo_cue::syntax::ast::{Declaration, Expression, Identifier, Label};
-use pravo_diag::{Diagnostic, FileId, SourceMap};
+use pravo_diag::{Diagnostic, FileId, SourceMap, codes};
 use pravo_model::specification::{Input, Output};
 use pravo_model::{Path, PathStep, Value};
 use pravo_secrets::SENSITIVE;
@@ -18,13 +18,18 @@ use crate::load::Package;
 use crate::names::suggestion;
 use crate::nodes;
 use crate::package::POLICY;
-use crate::package::value::write_value;
+use crate::package::value::{mark, write_value};
 use crate::tree::{Data, Defect, Tree};
 
 const ROOTS: &str = "$roots";
 
 /// How many published names an error lists.
 const MOST_LISTED: usize = 20;
+
+/// The name under which the outputs of a root are among the inputs of a plan.
+pub(super) fn input_name(root: &str) -> String {
+    format!("what the root {root} publishes")
+}
 
 /// The roots that were read.
 #[derive(Default)]
@@ -34,7 +39,9 @@ pub(super) struct Published {
     /// The generated files that contain a sensitive value.
     secret_files: Vec<FileId>,
     /// The paths of the values that are not known.
-    unknown: Vec<Vec<String>>,
+    unknown: Vec<Path>,
+    /// Whether unknown values come from a plan of the other root, and not from its destruction.
+    pub(super) are_planned: bool,
     pub(super) inputs: Vec<Input>,
 }
 
@@ -51,7 +58,7 @@ impl Published {
         let mut names = Vec::new();
         if published.value.is_unknown() {
             hash.update(
-                self.add_unknown(package, sources, &[ROOTS, name])?
+                self.add_unknown(package, sources, &[ROOTS, name], false)?
                     .as_bytes(),
             );
         }
@@ -63,16 +70,20 @@ impl Published {
             .flat_map(|entries| entries.iter())
         {
             names.push(field.to_string());
+            let marks = sensitive_paths_in(published, &Path::attribute(field.clone()));
             if value.is_unknown() {
-                hash.update(
-                    self.add_unknown(package, sources, &[ROOTS, name, field])?
-                        .as_bytes(),
-                );
+                let path = [ROOTS, name, field];
+                let text = self.add_unknown(package, sources, &path, !marks.is_empty())?;
+                hash.update(text.as_bytes());
                 continue;
             }
 
-            let marks = sensitive_paths_in(published, &Path::attribute(field.clone()));
-            let mut text = format!("{}{ROOTS}: {}: ", package.clause(), quote(name));
+            let mut text = package.clause().to_string();
+            if !value.is_wholly_known() {
+                text.push_str(&policy_import());
+                self.note_unknown_parts(package, value, &path_of(&[ROOTS, name, field]));
+            }
+            text.push_str(&format!("{ROOTS}: {}: ", quote(name)));
             // Diagnostics quote sources, so the source map gets a redacted version of the text that
             // is parsed.
             let shown =
@@ -95,7 +106,7 @@ impl Published {
 
         self.names.insert(name.to_owned(), names);
         self.inputs.push(Input {
-            name: format!("what the root {name} publishes"),
+            name: input_name(name),
             hash: hash.finalize().to_string(),
         });
         Ok(())
@@ -107,27 +118,48 @@ impl Published {
         package: &mut Package,
         sources: &mut SourceMap,
         path: &[&str],
+        is_sensitive: bool,
     ) -> Result<String, Vec<Diagnostic>> {
         let labels: String = path
             .iter()
             .skip(1)
             .map(|name| format!("{}: ", quote(name)))
             .collect();
-        let mut text = format!(
-            "{}import pravo_policy {}\n{ROOTS}: {labels}",
-            package.clause(),
-            quote(POLICY)
-        );
+        let mut text = format!("{}{}{ROOTS}: {labels}", package.clause(), policy_import());
         write_value(&mut text, &Value::Unknown, &mut Path::root(), &[]);
-        let generated = parse_generated(sources, "pravo.dev/roots", text.clone())?;
-        let files = Arc::make_mut(&mut package.files);
-        for file in files.iter_mut() {
-            set_aside(&mut file.declarations, path, self.unknown.len());
+        if is_sensitive {
+            text.push_str(mark(&Path::root(), &[Path::root()]));
         }
-        files.extend(generated.files.iter().cloned());
-        self.unknown
-            .push(path.iter().map(|name| (*name).to_owned()).collect());
+
+        let generated = parse_generated(sources, "pravo.dev/roots", text.clone())?;
+        self.note_unknown_parts(package, &Value::Unknown, &path_of(path));
+        Arc::make_mut(&mut package.files).extend(generated.files.iter().cloned());
         Ok(text)
+    }
+
+    /// Notes the unknown parts of the `value` at `path`, and sets their declarations aside, so that
+    /// no default takes their place.
+    fn note_unknown_parts(&mut self, package: &mut Package, value: &Value, path: &Path) {
+        match value {
+            Value::Unknown => {
+                for file in Arc::make_mut(&mut package.files).iter_mut() {
+                    set_aside(&mut file.declarations, path.steps(), self.unknown.len());
+                }
+                self.unknown.push(path.clone());
+            }
+            Value::Map(entries) => {
+                for (name, entry) in entries.iter() {
+                    let below = path.then(PathStep::Attribute(name.clone()));
+                    self.note_unknown_parts(package, entry, &below);
+                }
+            }
+            Value::List(elements) => {
+                for (index, element) in (0..).zip(elements) {
+                    self.note_unknown_parts(package, element, &path.then(PathStep::Index(index)));
+                }
+            }
+            _ => {}
+        }
     }
 
     /// Rejects values that conflict with `$roots`, and fields of `$roots` that have neither a value
@@ -145,16 +177,22 @@ impl Published {
         // value.
         let mut errors = Vec::new();
         for path in &self.unknown {
-            let node = path
-                .iter()
-                .try_fold(evaluator.session.root(), |node, name| {
-                    nodes::field(&evaluator.session, node, name)
-                });
-            if node.is_none_or(|node| evaluator.session.shape(node) != Shape::Waiting) {
-                errors.push(
-                    own_value_error(&path.join("."))
-                        .at_known(node.and_then(|node| evaluator.span(node))),
-                );
+            let session = &evaluator.session;
+            let mut steps = path.steps().iter();
+            let node = steps.try_fold(session.root(), |node, step| match step {
+                PathStep::Attribute(name) => nodes::field(session, node, name),
+                PathStep::Index(index) => {
+                    nodes::members(session, node).nth(usize::try_from(*index).ok()?)
+                }
+                PathStep::Key(_) | PathStep::Element(_) => None,
+            });
+            if node.is_none_or(|node| session.shape(node) != Shape::Waiting) {
+                let error = if self.are_planned {
+                    declared_value_error(path)
+                } else {
+                    own_value_error(&path.to_string())
+                };
+                errors.push(error.at_known(node.and_then(|node| evaluator.span(node))));
             }
         }
 
@@ -239,8 +277,8 @@ fn sensitive_paths_in(published: &Output, own: &Path) -> Vec<Path> {
 
 /// Turns the declarations of the field at a path into hidden fields. Removing them could leave an
 /// import unused.
-fn set_aside(declarations: &mut [Declaration], path: &[&str], number: usize) {
-    let Some((first, rest)) = path.split_first() else {
+fn set_aside(declarations: &mut [Declaration], path: &[PathStep], number: usize) {
+    let Some((PathStep::Attribute(first), rest)) = path.split_first() else {
         return;
     };
     for declaration in declarations {
@@ -248,7 +286,7 @@ fn set_aside(declarations: &mut [Declaration], path: &[&str], number: usize) {
             continue;
         };
         match &mut field.value {
-            _ if literals::name(&field.label).as_deref() != Some(first) => {}
+            _ if literals::name(&field.label).as_deref() != Some(first.as_str()) => {}
             _ if rest.is_empty() => {
                 let name = format!("_set_aside_{number}");
                 field.label = Label::Identifier(Identifier {
@@ -276,6 +314,25 @@ fn own_value_error(path: &str) -> Diagnostic {
         "declare {path} directly, without a reference or a pattern around it, or apply the other \
          root again"
     ))
+}
+
+/// Like [`own_value_error`], for a value that the other root has yet to produce.
+fn declared_value_error(path: &Path) -> Diagnostic {
+    Diagnostic::error(
+        codes::SPECIFICATION_PRESENCE,
+        format!("{path} is known only after the apply, and its declaration cannot be ignored"),
+    )
+    .with_detail("It is declared through a reference or a pattern, whose defaults may not apply.")
+}
+
+/// The line that lets a generated file spell unknown values.
+fn policy_import() -> String {
+    format!("import pravo_policy {}\n", quote(POLICY))
+}
+
+fn path_of(names: &[&str]) -> Path {
+    let steps = names.iter().map(|name| PathStep::Attribute((*name).into()));
+    Path(steps.collect())
 }
 
 /// Whether a field of `$roots` has no value of its own. An empty list or struct counts as none:

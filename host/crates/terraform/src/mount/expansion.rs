@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_hcl::syntax::Expression;
 use pravo_hcl::types::Type;
 use pravo_hcl::value::{Name, Value};
@@ -282,7 +282,7 @@ impl Mount {
                 );
                 let help = "use a value that is written in the configuration, or first apply the \
                             resource that it depends on (--target)";
-                let error = Diagnostic::error("specification.presence", summary)
+                let error = Diagnostic::error(codes::SPECIFICATION_PRESENCE, summary)
                     .at(expression.span, "")
                     .with_help(help);
                 if Address::from_segments(prefix).is_ok_and(|block| !self.must_be_known(&block)) {

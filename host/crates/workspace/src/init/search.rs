@@ -79,7 +79,12 @@ fn load(loader: &Loader) -> Option<LoadedRoot> {
     if root.settings().roots.is_empty() {
         Some(root)
     } else {
-        loader.open().ok().map(|workspace| workspace.loaded)
+        match loader.open() {
+            Ok(workspace) => Some(workspace.loaded),
+            // One apply creates all roots of a pattern, so no later `init` comes between them.
+            Err(_) if loader.publishers.is_some() => Some(root),
+            Err(_) => None,
+        }
     }
 }
 

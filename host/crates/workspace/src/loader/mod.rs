@@ -8,10 +8,11 @@ pub(crate) mod operator;
 mod parse;
 mod peer;
 pub(crate) mod project;
+pub(crate) mod publishers;
 pub(crate) mod purpose;
 #[doc(hidden)]
 pub(crate) mod scratch;
-mod shared_tags;
+pub(crate) mod shared_tags;
 mod unapproved;
 
 use std::path::{Path, PathBuf};
@@ -35,6 +36,7 @@ use pravo_specification::load::{Overlay, Reader};
 use pravo_state::{Logins, State};
 
 use self::operator::StateOperator;
+use self::publishers::Publishers;
 use self::purpose::{RunPurpose, TestUse};
 use crate::base::refusals::Refusals;
 use crate::base::reporter::LogReporter;
@@ -85,6 +87,8 @@ pub struct Loader {
     pub(crate) parallelism: Option<usize>,
     pub(crate) terraform_addresses: Option<&'static TerraformAddresses>,
     pub(crate) is_opentofu: bool,
+    /// The other roots of a command that runs in several roots.
+    pub(crate) publishers: Option<Arc<dyn Publishers>>,
 }
 
 impl Loader {
@@ -154,6 +158,7 @@ impl Loader {
             parallelism: None,
             terraform_addresses: None,
             is_opentofu: false,
+            publishers: None,
         })
     }
 
@@ -384,6 +389,26 @@ impl Loader {
 impl Loader {
     pub(crate) fn trust(&self) -> &Trust {
         &self.trust
+    }
+
+    /// Like [`Loader::for_directory`], for a directory that is given relative to this one. For a
+    /// pull request, the approvals are then those at the same place on the target branch.
+    pub(crate) fn for_root_at(&self, relative: &Path) -> Result<Self, Error> {
+        let named = self.directory.join(relative);
+        let directory = named
+            .canonicalize()
+            .map_err(|error| Error::file("find the root", relative, &error))?;
+        let named: PathBuf = named.components().collect();
+        self.trust.check_path_to_root(&named, &directory)?;
+
+        let mut base = self.clone();
+        if let Trust::PullRequest { approvals } = &mut base.trust
+            && !approvals.as_os_str().is_empty()
+            && self.resolve(approvals).is_dir()
+        {
+            *approvals = approvals.join(relative).components().collect();
+        }
+        Ok(base.for_directory(&directory))
     }
 
     pub(crate) fn reads_tofu_files(&self) -> Result<bool, Error> {

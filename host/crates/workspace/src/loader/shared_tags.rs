@@ -35,7 +35,7 @@ impl Loader {
         }
     }
 
-    fn retaining_tags(&self, is_kept: impl Fn(&str) -> bool) -> Result<Self, Error> {
+    pub(crate) fn retaining_tags(&self, is_kept: impl Fn(&str) -> bool) -> Result<Self, Error> {
         let mut tags = self.parameters.given_tags(self.environment())?;
         tags.values.retain(|(tag, _)| is_kept(tag));
         Ok(self.with_only_tags(&tags))
@@ -51,6 +51,6 @@ impl Loader {
 }
 
 /// Whether the root accepts `tag`. Every Terraform project accepts the tag `workspace`.
-fn takes(root: &Root, tag: &str) -> bool {
+pub(crate) fn takes(root: &Root, tag: &str) -> bool {
     root.tag_usage().is_known(tag) || tag == TAG && root.project().is_some()
 }

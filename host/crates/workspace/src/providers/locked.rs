@@ -325,6 +325,11 @@ impl Providers for LockedProviders {
         }
     }
 
+    /// `terraform_remote_state` may return what another root of the command is going to output.
+    fn gives_forecasts(&self, binding: &ProviderBinding) -> bool {
+        binding.package == BUILTIN_PROVIDER && self.sandbox.loader.publishers.is_some()
+    }
+
     fn is_pure(&self, binding: &ProviderBinding, config: &Value, data_source: &str) -> bool {
         match self.package(&binding.package) {
             Ok(ProviderPackage::Component(component)) => component

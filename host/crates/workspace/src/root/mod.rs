@@ -8,7 +8,7 @@ pub(crate) mod protected;
 #[doc(hidden)]
 pub(crate) mod provider_set;
 pub(crate) mod published;
-mod remote_state;
+pub(crate) mod remote_state;
 pub(crate) mod roots;
 pub(crate) mod settings;
 #[doc(hidden)]

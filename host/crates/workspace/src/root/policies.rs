@@ -16,6 +16,7 @@ use pravo_secrets::classifier::{is_switch, may_be_secret};
 use pravo_specification::Root;
 use pravo_specification::load::Release;
 use pravo_specification::policy::CuePolicy;
+use pravo_specification::load::TagUsage;
 
 use super::UnlinkedRoot;
 use crate::base::values::marks_below;
@@ -52,6 +53,18 @@ impl Policy for NamedPolicy {
 
 /// Whether each tag that a root does not use belongs to a policy.
 pub(crate) fn take_other_tags(loader: &Loader, read: &UnlinkedRoot) -> Result<bool, Error> {
+    let usage = tag_usage_with_policies(loader, read)?;
+    let mut tags = read.root.tags().clone();
+    tags.values
+        .retain(|tag| !loader.parameters.saved_tags.values.contains(tag));
+    Ok(usage.unused(&tags).is_empty())
+}
+
+/// The tags that a root and its policies have.
+pub(crate) fn tag_usage_with_policies(
+    loader: &Loader,
+    read: &UnlinkedRoot,
+) -> Result<TagUsage, Error> {
     let own = read.root_settings.policies.iter().map(PathBuf::from);
     let paths: Vec<_> = own
         .chain(loader.parameters.policies.iter().cloned())
@@ -60,10 +73,7 @@ pub(crate) fn take_other_tags(loader: &Loader, read: &UnlinkedRoot) -> Result<bo
     for named in Policies::read(loader, &read.root, read.sensitive_tags(), &paths)?.0 {
         usage.merge(named.policy.tag_usage());
     }
-    let mut tags = read.root.tags().clone();
-    tags.values
-        .retain(|tag| !loader.parameters.saved_tags.values.contains(tag));
-    Ok(usage.unused(&tags).is_empty())
+    Ok(usage)
 }
 
 impl Policies {

@@ -35,6 +35,8 @@ struct RememberedRoot {
 pub(crate) struct OtherRoots {
     values: BTreeMap<String, Output>,
     encrypted: BTreeSet<String>,
+    /// Whether some values come from the plans of their roots.
+    are_planned: bool,
     /// Warnings about roots whose values are no longer published.
     pub(crate) warnings: Vec<Diagnostic>,
 }
@@ -107,6 +109,13 @@ impl OtherRoots {
     pub(crate) fn read(loader: &Loader, settings: &RootSettings) -> Result<Self, Error> {
         let mut roots = Self::default();
         for (name, settings) in &settings.roots {
+            if let Some(planned) = loader.outputs_in_place_of_store(settings)? {
+                let values = planned.to_struct().ok_or_else(|| no_planned_outputs(name))?;
+                roots.values.insert(name.clone(), values);
+                roots.are_planned = true;
+                continue;
+            }
+
             let state = loader.store(settings)?.without_warnings();
             let view = state.view()?;
             let values = roots.published(name, &state, &*view)?;
@@ -213,6 +222,9 @@ impl OtherRoots {
 
     /// Fills in the `$roots` of a specification.
     pub(crate) fn fill_in(&self, root: &mut Root) -> Result<(), Error> {
+        if self.are_planned {
+            root.expect_planned_outputs();
+        }
         Ok(self
             .values
             .iter()
@@ -311,6 +323,17 @@ impl RememberedRoot {
             .chain(self.withheld.into_iter().map(|name| (name, Value::Unknown)))
             .collect()
     }
+}
+
+/// The error for a root in `$settings.roots` whose plan leaves it without outputs.
+pub(super) fn no_planned_outputs(name: &str) -> Error {
+    let error = Diagnostic::error(
+        "specification.roots",
+        format!("the root {name} will have no outputs after its apply"),
+    );
+    Error::of(error.with_help(format!(
+        "add a $publish to that root, or check $settings.roots.{name}"
+    )))
 }
 
 /// Reads the remembered values from a state.

@@ -9,6 +9,7 @@
 //! | Why has it read more than the edits reach? | `reads` |
 //! | Which objects has pravo never read? | `never_read` |
 //! | Which state may a saved plan be applied to? | `provenance`, `basis` |
+//! | Does a plan stay within an earlier one that was reviewed? | `review` |
 //! | Which secrets stay out of a plan file? | `withheld` |
 //! | Which rules of a policy may wait for the apply? | `policies` |
 //! | How do published values and a Terraform project's outputs change? | `publication`, `outputs` |
@@ -27,6 +28,7 @@ pub(super) mod provenance;
 pub(super) mod publication;
 pub(super) mod reads;
 pub(super) mod remaining;
+mod review;
 pub(super) mod scope;
 pub(super) mod stored_value;
 pub(super) mod withheld;

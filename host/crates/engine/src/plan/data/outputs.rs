@@ -37,6 +37,9 @@ pub(crate) struct PlannedOutputs {
     /// files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     ancestor: Option<Ancestor>,
+    /// All outputs after the apply, until the planner moves them to [`super::plan::Plan`].
+    #[serde(skip)]
+    pub(crate) after: Option<StoredOutputs>,
 }
 
 /// Evaluates the outputs of a Terraform project and compares them with the stored ones. Returns
@@ -99,6 +102,7 @@ pub(crate) fn plan(
             )
         });
     }
+    planned.after = Some(after);
     Ok(Some(planned))
 }
 

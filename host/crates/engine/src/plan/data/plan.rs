@@ -33,6 +33,7 @@ use crate::records::addresses::AddressChanges;
 use crate::records::fingerprint::digest;
 use crate::records::foreign_changes::ForeignChanges;
 use crate::records::input_files::FileLists;
+use crate::records::outputs::StoredOutputs;
 use crate::records::renewal::RenewingTypes;
 use crate::records::settings::ProviderSettings;
 use crate::records::{Handle, Head, LoadRecords, Record};
@@ -69,6 +70,8 @@ pub struct Plan {
     pub(crate) deferred: Vec<BTreeSet<Address>>,
     /// See [`Plan::logs_in_with`]. Not saved in plan files.
     pub(crate) logins: BTreeSet<String>,
+    /// See [`Plan::outputs_after`]. Not saved in plan files.
+    pub(crate) outputs_after: Option<StoredOutputs>,
 }
 
 impl Plan {
@@ -120,6 +123,13 @@ impl Plan {
             .outputs
             .as_ref()
             .map_or(&[], |planned| &planned.changes)
+    }
+
+    /// All outputs of a Terraform project after the apply, which may contain unknown values. `None`
+    /// if the plan leaves the outputs alone, or comes from a file.
+    #[doc(hidden)]
+    pub fn outputs_after(&self) -> Option<&StoredOutputs> {
+        self.outputs_after.as_ref()
     }
 
     /// What it publishes. `None` if it leaves the published values alone, or comes from a file in

@@ -181,6 +181,17 @@ impl Publication {
         }
     }
 
+    /// All values after the apply, which may contain unknown values. `None` if not even their names
+    /// are known.
+    #[doc(hidden)]
+    pub fn values_after(&self) -> Option<Output> {
+        let has_known_names = self.expected.attribute(PUBLISH).is_null();
+        has_known_names.then(|| Output {
+            value: self.expected.clone(),
+            sensitive: self.sensitive.clone(),
+        })
+    }
+
     /// The values that change, by name.
     pub fn changes(&self) -> &[PublishedChange] {
         &self.changes

@@ -28,6 +28,22 @@ use crate::records::{CurrentObject, Handle, LastRead, marks_after_read, recorded
 use crate::records::{Head, Object, Record};
 use crate::secrets::marks;
 
+/// A copy of `value` in which every unknown part is null.
+fn with_nulls_for_unknowns(value: &Value) -> Value {
+    match value {
+        Value::Unknown => Value::Null,
+        Value::List(elements) => {
+            Value::List(elements.iter().map(with_nulls_for_unknowns).collect())
+        }
+        Value::Map(entries) => Value::object(
+            entries
+                .iter()
+                .map(|(name, entry)| (name.clone(), with_nulls_for_unknowns(entry))),
+        ),
+        known => known.clone(),
+    }
+}
+
 /// Decides one node from the result of its job.
 pub(crate) struct Integrator<'a> {
     pub(crate) node: &'a mut Node,
@@ -400,7 +416,9 @@ impl Integrator<'_> {
         if visit.reason.is_none() {
             visited.reason = Some(Reason::Drift);
         }
+        let providers = self.pool.providers();
         if visit.reason.is_none()
+            && !providers.gives_forecasts(&visited.subject.binding)
             && visited.subject.has_drifted(&visited.before, &value)
             && !visited.subject.reads_files(self.pool.providers(), &value)
         {
@@ -412,14 +430,15 @@ impl Integrator<'_> {
             ));
         }
 
+        // A record cannot hold the unknown values of a forecast, whose plan is never applied.
         let current = CurrentObject {
-            value,
+            value: with_nulls_for_unknowns(&value),
             handle: Handle::default(),
         };
         let object = Some(visited.subject.store(&current, &visited.sensitive_after)?);
         visited.write =
             self.record_write(record, self.rebound_record(&visited, &body, record), object);
-        visited.after = current.value;
+        visited.after = value;
         Ok(self.outcome(visited))
     }
 

@@ -270,6 +270,8 @@ fn complete(
         &secrets,
     )
     .map_err(|failure| located(failure, specification.as_ref()))?;
+    let planned_outputs = plan.content.outputs.as_mut();
+    plan.outputs_after = planned_outputs.and_then(|outputs| outputs.after.take());
 
     plan.sources = specification.sources().clone();
     plan.content.deletion_reasons =

@@ -9,6 +9,7 @@ use pravo_diag::Diagnostic;
 use pravo_engine::StoredOutputs;
 use pravo_model::provider::{Provider, ProviderDiagnostic, Reply};
 use pravo_model::settings::{Location, StateSettings};
+use pravo_model::specification::Output;
 use pravo_model::state::StateStore as _;
 use pravo_model::{Entries, Path, PathStep, Type, Value, json};
 use pravo_state::TerraformBackend;
@@ -16,8 +17,10 @@ use pravo_terraform::remote_state::{OUTPUT_TYPES, OUTPUTS, SENSITIVE_OUTPUTS};
 
 use self::admission::admit_backend;
 use super::published;
+use super::roots::no_planned_outputs;
 use crate::base::blocking::blocking;
 use crate::base::values::to_json;
+use crate::loader::publishers::{IDENTIFYING_SETTINGS, StateIdentity};
 use crate::providers::builtin;
 use crate::providers::builtin::remote_state::schema;
 use crate::state_check::unimported;
@@ -103,6 +106,38 @@ fn convert(diagnostic: Diagnostic) -> ProviderDiagnostic {
     }
 }
 
+/// The backend that the configuration of a `terraform_remote_state` names.
+fn backend_in(config: &Value) -> Backend {
+    let settings = to_json(config.attribute("config"));
+    Backend {
+        kind: BackendKind::named(config.attribute("backend").as_str().unwrap_or_default()),
+        settings: settings.as_object().cloned().unwrap_or_default(),
+    }
+}
+
+fn workspace_in(config: &Value) -> &str {
+    let workspace = config.attribute("workspace").as_str();
+    workspace.unwrap_or(TerraformBackend::DEFAULT_WORKSPACE)
+}
+
+/// Whether enough of the configuration of a `terraform_remote_state` is known to tell which state
+/// it reads.
+pub(crate) fn selects_known_state(config: &Value) -> bool {
+    let settings = config.attribute("config");
+    let is_known = |name: &&str| settings.attribute(name).is_wholly_known();
+    !config.is_unknown()
+        && SELECTORS
+            .iter()
+            .all(|name| !config.attribute(name).is_unknown())
+        && IDENTIFYING_SETTINGS.iter().all(is_known)
+}
+
+/// The Terraform state that a `terraform_remote_state` reads. `None` if it reads a root in
+/// `$settings.roots`, or is invalid.
+pub(crate) fn selected_state(loader: &Loader, config: &Value) -> Option<StateIdentity> {
+    StateIdentity::of_backend(loader, &backend_in(config), workspace_in(config))
+}
+
 /// Reads the outputs of the state that the configuration of a `terraform_remote_state` selects.
 fn read_outputs(loader: &Loader, config: &Value) -> Result<RemoteOutputs, Error> {
     if let Some(name) = ["config", "defaults"]
@@ -112,18 +147,8 @@ fn read_outputs(loader: &Loader, config: &Value) -> Result<RemoteOutputs, Error>
         return Err(Error::message(CODE, format!("{name} must be an object")));
     }
 
-    let settings = to_json(config.attribute("config"))
-        .as_object()
-        .cloned()
-        .unwrap_or_default();
-    let backend = Backend {
-        kind: BackendKind::named(config.attribute("backend").as_str().unwrap_or_default()),
-        settings,
-    };
-    let workspace = config
-        .attribute("workspace")
-        .as_str()
-        .unwrap_or(TerraformBackend::DEFAULT_WORKSPACE);
+    let backend = backend_in(config);
+    let workspace = workspace_in(config);
     if backend.kind.name() == ROOT_BACKEND {
         return outputs_of_root(loader, &backend, workspace);
     }
@@ -137,6 +162,10 @@ fn read_outputs(loader: &Loader, config: &Value) -> Result<RemoteOutputs, Error>
         })
     };
     let environment = admit_backend(loader, &backend, is_same)?;
+    if let Some(outputs) = loader.outputs_in_place_of_backend(&backend, workspace)? {
+        return Ok(of_project(outputs.project.clone().unwrap_or_default()));
+    }
+
     let help = "check config; for another backend, save the output of terraform state pull and \
                 read that with the backend local";
     let source = loader
@@ -266,6 +295,14 @@ fn outputs_of_root(
             "add its state there, in a .cue file",
         )
     })?;
+    if let Some(planned) = loader.outputs_in_place_of_store(settings)? {
+        return match (&planned.published, &planned.project) {
+            (Some(published), _) => Ok(of_published(published)),
+            (None, Some(project)) => Ok(of_project(project.clone())),
+            (None, None) => Err(no_planned_outputs(name)),
+        };
+    }
+
     let state = loader.store(settings)?.without_warnings();
     let unpublished = || {
         invalid(
@@ -279,7 +316,11 @@ fn outputs_of_root(
             .map(of_project)
             .ok_or_else(unpublished);
     };
+    Ok(of_published(&published))
+}
 
+/// Converts the values of `$publish`. A value that is sensitive in part is so as a whole.
+fn of_published(published: &Output) -> RemoteOutputs {
     let mut outputs = RemoteOutputs::default();
     for (name, value) in published.value.as_map().into_iter().flatten() {
         let covers = |mark: &Path| {
@@ -289,7 +330,7 @@ fn outputs_of_root(
         };
         outputs.add(name, value.clone(), published.sensitive.iter().any(covers));
     }
-    Ok(outputs)
+    outputs
 }
 
 /// Converts the stored outputs of a project. As in Terraform, an output that is null does not

@@ -44,7 +44,7 @@ pub enum Operation {
 }
 
 impl Operation {
-    fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Apply => "apply",
             Self::Destroy => "destroy",

@@ -221,7 +221,7 @@ impl Workspace {
         plan.document.warnings.extend(unlisted);
         let of_scripts = scripts::warning(self);
         plan.document.warnings.extend(of_scripts);
-        if !self.roots.are_known() {
+        if self.is_destroy && !self.roots.are_known() {
             roots::check_protection_is_known(self, &plan)?;
         }
         if !self.is_destroy && !self.loader.purpose.is_test() {

@@ -97,7 +97,7 @@ fn is_state_credential(workspace: &Workspace, text: &str) -> bool {
 }
 
 /// The path of a file relative to a directory. The file need not exist.
-fn relative_to(directory: &Path, file: &Path) -> PathBuf {
+pub(crate) fn relative_to(directory: &Path, file: &Path) -> PathBuf {
     let resolved = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
     let directory = resolved(directory);
     let file = file

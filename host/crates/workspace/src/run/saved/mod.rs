@@ -30,8 +30,16 @@ impl Loader {
     /// must not be able to specify a key command to run.
     #[doc(hidden)]
     pub fn read_plan(&self, file: &Path) -> Result<Plan, Error> {
-        let mut bytes = pravo_files::read_bytes(&self.resolve(file), MAX_BYTES)
-            .map_err(|error| Error::file("read the plan", file, &error))?;
+        self.decode_plan(self.read_plan_file(file)?, file)
+    }
+
+    pub(crate) fn read_plan_file(&self, file: &Path) -> Result<Vec<u8>, Error> {
+        pravo_files::read_bytes(&self.resolve(file), MAX_BYTES)
+            .map_err(|error| Error::file("read the plan", file, &error))
+    }
+
+    /// Decodes the plan of this root, which was read from `file`.
+    pub(crate) fn decode_plan(&self, mut bytes: Vec<u8>, file: &Path) -> Result<Plan, Error> {
         if Keys::is_encrypted(&bytes) {
             bytes = self
                 .open_state()?
@@ -58,6 +66,11 @@ impl Workspace {
     /// Writes a plan file atomically. It gets mode 0600, because it may hold sensitive values.
     #[doc(hidden)]
     pub fn save_plan(&self, plan: &CheckedPlan, file: &Path) -> Result<(), Error> {
+        write_plan_file(&self.loader, file, &self.encode_plan(plan)?)
+    }
+
+    /// Encodes a plan for a file, without its secrets or encrypted with the state's keys.
+    pub(crate) fn encode_plan(&self, plan: &CheckedPlan) -> Result<EncodedPlan, Error> {
         self.allow_saving()?;
         let keys = self.store.keys();
         let mut plan = plan
@@ -79,13 +92,43 @@ impl Workspace {
         let bytes = plan
             .into_bytes()
             .map_err(|error| Error::message("plan.file", error.to_string()))?;
-        pravo_files::replace_private(&self.loader.resolve(file), &keys.encrypt(bytes)?)
-            .map_err(|error| Error::file("write the plan", file, &error))?;
-        if keys.is_empty() {
-            self.loader.keep_out_of_git_with(file, rules);
-        }
-        Ok(())
+        Ok(EncodedPlan {
+            bytes: keys.encrypt(bytes)?,
+            git_rule: keys.is_empty().then_some(rules),
+        })
     }
+}
+
+/// The contents of a plan file.
+pub(crate) struct EncodedPlan {
+    pub(crate) bytes: Vec<u8>,
+    /// Where the rule that keeps the file out of Git is written. `None` if it is encrypted.
+    pub(crate) git_rule: Option<RulePlacement>,
+}
+
+pub(crate) fn write_plan_file(
+    loader: &Loader,
+    file: &Path,
+    plan: &EncodedPlan,
+) -> Result<(), Error> {
+    pravo_files::replace_private(&loader.resolve(file), &plan.bytes)
+        .map_err(|error| Error::file("write the plan", file, &error))?;
+    if let Some(rules) = plan.git_rule {
+        loader.keep_out_of_git_with(file, rules);
+    }
+    Ok(())
+}
+
+/// The first bytes of a file, which tell its format. They are empty if it cannot be opened.
+pub(crate) fn start_of_file(loader: &Loader, file: &Path) -> Result<Vec<u8>, Error> {
+    let mut start = Vec::new();
+    if let Ok(existing) = std::fs::File::open(loader.resolve(file)) {
+        existing
+            .take(64)
+            .read_to_end(&mut start)
+            .map_err(|error| Error::file("read", file, &error))?;
+    }
+    Ok(start)
 }
 
 fn is_source_of_root(loader: &Loader, file: &Path) -> bool {
@@ -110,13 +153,7 @@ pub fn check_plan_destination(loader: &Loader, file: &Path) -> Result<(), Error>
                 .with_help("name another file after --out, such as plan.bin"),
         ));
     }
-    let Ok(mut existing) = std::fs::File::open(path).map(|file| file.take(64)) else {
-        return Ok(());
-    };
-    let mut start = Vec::new();
-    existing
-        .read_to_end(&mut start)
-        .map_err(|error| Error::file("read", file, &error))?;
+    let start = start_of_file(loader, file)?;
     // A plan of Terraform's is a zip archive, and this is the name of its first entry.
     let is_terraforms = start.starts_with(b"PK\x03\x04") && start.get(30..36) == Some(b"tfplan");
     if start.is_empty() || is_terraforms || Plan::is_file(&start) || Keys::is_encrypted(&start) {

@@ -34,6 +34,15 @@ impl Loader {
     }
 }
 
+impl Loader {
+    /// A loader with the tags and variables of a saved plan, which selects the same states as the
+    /// plan. Unlike [`Loader::open_for_plan`], this does not check the ones that are given now.
+    pub(crate) fn with_parameters_of(&self, plan: &Plan) -> Result<Self, Error> {
+        let (tags, variables) = codec::decode(plan.tags())?;
+        with_saved_tags(&with_saved_variables(self, variables)?, &tags)
+    }
+}
+
 /// The plan selects its workspace, unless the operator has selected another.
 fn with_saved_variables(loader: &Loader, saved: SavedVariables) -> Result<Loader, Error> {
     let Some(planned) = &saved.workspace else {

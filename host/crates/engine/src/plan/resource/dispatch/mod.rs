@@ -489,15 +489,18 @@ impl Dispatcher<'_> {
         {
             return Ok(Some(NodeOutcome::Recorded));
         }
+        // A forecast differs from its record exactly when the plan has to know about it.
+        let is_forecast = self.pool.providers().gives_forecasts(&subject.binding);
         if !must_wait
             && same
-            && (self.rules.options.refresh == Refresh::Off
+            && (self.rules.options.refresh == Refresh::Off && !is_forecast
                 || self.rules.mode.has_planned(&body.address))
         {
             return Ok(Some(draft.unchanged(id)));
         }
         if !must_wait
             && same
+            && !is_forecast
             && let Some(head) = &node.head
             && !self.reads.is_required(&body.address)
             && let Some(reused) = self.reuse.decide(

@@ -1,0 +1,175 @@
+//! Finds out from a root's code which states it owns and which it reads, without planning it.
+
+use std::collections::BTreeSet;
+
+use pravo_model::specification::Kind;
+use pravo_model::state::StateStore as _;
+use pravo_model::{Value, json};
+use pravo_specification::Root;
+use pravo_terraform::remote_state::TYPE_NAME;
+use pravo_terraform::tree::is_project;
+
+use super::RepositoryTask;
+use crate::loader::backend::binding::BackendBinding;
+use crate::loader::backend::{backend_of, declared};
+use crate::loader::publishers::StateIdentity;
+use crate::providers::builtin::remote_state::schema;
+use crate::root::UnlinkedRoot;
+use crate::root::remote_state::{selected_state, selects_known_state};
+use crate::trust::Guard;
+use crate::{Error, LoadedRoot, Loader};
+
+#[derive(Default)]
+pub(super) struct Inspection {
+    /// pravo's state and, for a Terraform project, the one that its backend names.
+    pub(super) owns: Vec<StateIdentity>,
+    /// Whether errors keep `owns` from being complete, so that any state may be this root's.
+    pub(super) is_unidentified: bool,
+    pub(super) reads: BTreeSet<StateIdentity>,
+    pub(super) has_outputs: bool,
+    /// Why the root cannot be loaded. `reads` is then incomplete.
+    pub(super) problem: Option<Error>,
+}
+
+impl Inspection {
+    /// For a root whose providers and modules may be missing.
+    pub(super) fn of_uninstalled(loader: &Loader) -> Self {
+        Self {
+            problem: loader.guarded(Guard::enter).err(),
+            ..Self::default()
+        }
+    }
+}
+
+pub(super) fn inspect(loader: &Loader, task: RepositoryTask) -> Inspection {
+    inspect_valid_root(loader, task).unwrap_or_else(|problem| {
+        // The root's dependents have to wait for it, so its states are still needed.
+        let owns = states_of_invalid_root(loader);
+        Inspection {
+            is_unidentified: owns.is_err(),
+            owns: owns.unwrap_or_default(),
+            has_outputs: true,
+            problem: Some(problem),
+            ..Inspection::default()
+        }
+    })
+}
+
+fn inspect_valid_root(loader: &Loader, task: RepositoryTask) -> Result<Inspection, Error> {
+    loader.guarded(Guard::enter)?;
+    let loaded = UnlinkedRoot::read(loader)?.link_unknown(loader)?;
+    let settings = loaded.settings();
+
+    let mut owns = vec![StateIdentity::of_store(loader, &settings.state)?];
+    owns.extend(terraform_state(loader, loaded.root()));
+    let mut reads = BTreeSet::new();
+    for state in settings.roots.values() {
+        reads.insert(StateIdentity::of_store(loader, state)?);
+    }
+
+    // What the code leaves open, the last apply may have recorded. A destroy also has to respect
+    // the dependencies that the objects still have, although the code has lost them.
+    let declared = declared_data_sources(&loaded);
+    let mut configs = declared.configs;
+    if task == RepositoryTask::Destroy {
+        configs.extend(recorded_data_sources(loader)?);
+    } else if !declared.is_complete {
+        // The plan reports a state that cannot be read.
+        configs.extend(recorded_data_sources(loader).unwrap_or_default());
+    }
+    let selected = configs.iter().map(|config| selected_state(loader, config));
+    reads.extend(selected.flatten());
+
+    let project = loaded.root().project();
+    Ok(Inspection {
+        owns,
+        reads,
+        has_outputs: settings.publishes
+            || project.is_some_and(|tree| !tree.module.outputs.is_empty()),
+        ..Inspection::default()
+    })
+}
+
+fn states_of_invalid_root(loader: &Loader) -> Result<Vec<StateIdentity>, Error> {
+    loader.guarded(Guard::enter)?;
+    let (settings, _workspace) = loader.state_settings()?;
+    let mut owns = vec![StateIdentity::of_store(loader, &settings)?];
+    if is_project(loader.directory()) {
+        owns.extend(terraform_state(loader, &loader.parse_for_settings()?));
+    }
+    Ok(owns)
+}
+
+/// The state that Terraform would use for a project, whether or not pravo keeps it current.
+fn terraform_state(loader: &Loader, root: &Root) -> Option<StateIdentity> {
+    root.project()?;
+    let identity = |backend| StateIdentity::of_backend(loader, &backend, root.workspace());
+
+    // A pull request could have committed the settings of `terraform init`.
+    let initialised = if loader.trust().is_reviewed() {
+        backend_of(loader, root, &[]).ok()
+    } else {
+        None
+    };
+    let backend = initialised.or_else(|| declared(root)).unwrap_or_default();
+    let is_supported = backend.is_supported();
+    let written = identity(backend);
+    if written.is_some() || !is_supported {
+        return written;
+    }
+
+    // The block lacks what `-backend-config` has added, which the state remembers.
+    let view = loader.open_state().ok()?.records().ok()?;
+    identity(BackendBinding::read(&*view).ok()??.backend)
+}
+
+/// The `terraform_remote_state` blocks in a root's code.
+struct DeclaredDataSources {
+    /// The configurations of those whose state is known without a plan.
+    configs: Vec<Value>,
+    is_complete: bool,
+}
+
+fn declared_data_sources(loaded: &LoadedRoot) -> DeclaredDataSources {
+    let mut found = DeclaredDataSources {
+        configs: Vec::new(),
+        is_complete: true,
+    };
+    // A root that never names the type does not have to be evaluated.
+    let mut sources = loaded.sources().iter();
+    if !sources.any(|(_, source)| source.text().contains(TYPE_NAME)) {
+        return found;
+    }
+
+    let evaluated = pravo_engine::for_each_body(&loaded.front_end(), |body| {
+        if body.kind != Kind::Data || *body.type_name != *TYPE_NAME {
+            return;
+        }
+        if selects_known_state(&body.config) {
+            found.configs.push(body.config);
+        } else {
+            found.is_complete = false;
+        }
+    });
+    // The plan reports the errors.
+    found.is_complete &= evaluated.is_ok();
+    found
+}
+
+/// The attributes of each `terraform_remote_state` in a root's state.
+fn recorded_data_sources(loader: &Loader) -> Result<Vec<Value>, Error> {
+    let view = loader.open_state()?.store().view()?;
+    let ty = schema().block.value_type();
+
+    let mut configs = Vec::new();
+    for (address, head) in view.heads()? {
+        if head.kind == Kind::Data
+            && let Some(record) = view.record_of(&address, &head)?
+            && *record.type_name == *TYPE_NAME
+            && let Some(object) = record.object
+        {
+            configs.extend(json::decode_bytes(&object.attributes, &ty).ok());
+        }
+    }
+    Ok(configs)
+}

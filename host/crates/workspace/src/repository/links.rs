@@ -1,0 +1,247 @@
+//! Which root reads which, and the outputs that dependents get in place of a state's.
+//!
+//! Most links are known from the code. But `terraform_remote_state` can compute its state from a
+//! data source, so every read during a plan is matched as well. A root that reads a publisher too
+//! early gets an error, and another turn once that publisher is done.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use pravo_diag::Diagnostic;
+use pravo_engine::StoredOutputs;
+
+use super::RepositoryRoot;
+use super::inspection::Inspection;
+use crate::loader::publishers::{Publishers, RootOutputs, StateIdentity};
+use crate::sync::current_view;
+use crate::{Error, Loader};
+
+pub(super) struct RootLinks {
+    names: Vec<String>,
+    loaders: Vec<Loader>,
+    owners: BTreeMap<StateIdentity, usize>,
+    /// The roots whose errors hide which states they own.
+    unidentified: Vec<usize>,
+    current: Mutex<CurrentLinks>,
+}
+
+/// What changes while the roots run.
+#[derive(Default)]
+struct CurrentLinks {
+    /// The publishers of each root that has any.
+    publishers: BTreeMap<usize, BTreeSet<usize>>,
+    /// The roots that have had their turn.
+    outputs: BTreeMap<usize, OutputSource>,
+    /// The roots that have tried to read one that has not.
+    early_readers: BTreeSet<usize>,
+}
+
+/// Where the dependents of a root get its outputs.
+#[derive(Clone)]
+pub(super) enum OutputSource {
+    Planned(Arc<RootOutputs>),
+    Stored,
+}
+
+impl RootLinks {
+    /// # Errors
+    /// If two roots own the same state.
+    pub(super) fn new(roots: &[RepositoryRoot], inspections: &[Inspection]) -> Result<Self, Error> {
+        let mut links = Self {
+            names: roots.iter().map(|root| root.name.clone()).collect(),
+            loaders: roots.iter().map(|root| root.loader.clone()).collect(),
+            owners: BTreeMap::new(),
+            unidentified: Vec::new(),
+            current: Mutex::default(),
+        };
+        for (root, inspection) in inspections.iter().enumerate() {
+            for state in &inspection.owns {
+                if let Some(other) = links.owners.insert(state.clone(), root) {
+                    return Err(links.shared_state_error(other, root, state));
+                }
+            }
+            if inspection.is_unidentified {
+                links.unidentified.push(root);
+            }
+        }
+
+        for (reader, inspection) in inspections.iter().enumerate() {
+            for state in &inspection.reads {
+                links.add(reader, links.possible_owners(reader, state));
+            }
+        }
+        Ok(links)
+    }
+
+    fn current(&self) -> MutexGuard<'_, CurrentLinks> {
+        self.current.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn name(&self, root: usize) -> &str {
+        self.names.get(root).map_or("", String::as_str)
+    }
+
+    /// The other roots that own, or may own, a state that `reader` reads. A root may read its own
+    /// state, and then gets the outputs of its last apply.
+    fn possible_owners(&self, reader: usize, state: &StateIdentity) -> Vec<usize> {
+        let mut owners = match self.owners.get(state) {
+            Some(owner) => vec![*owner],
+            None => self.unidentified.clone(),
+        };
+        owners.retain(|owner| *owner != reader);
+        owners
+    }
+
+    pub(super) fn add(&self, reader: usize, publishers: impl IntoIterator<Item = usize>) {
+        let mut current = self.current();
+        let known = current.publishers.entry(reader).or_default();
+        known.extend(publishers);
+    }
+
+    pub(super) fn publishers_of(&self, root: usize) -> BTreeSet<usize> {
+        let current = self.current();
+        current.publishers.get(&root).cloned().unwrap_or_default()
+    }
+
+    pub(super) fn dependents_of(&self, root: usize) -> BTreeSet<usize> {
+        let current = self.current();
+        let links = current.publishers.iter();
+        links
+            .filter(|(_, publishers)| publishers.contains(&root))
+            .map(|(dependent, _)| *dependent)
+            .collect()
+    }
+
+    /// All roots, each after its publishers, and otherwise by name.
+    ///
+    /// # Errors
+    /// If roots read each other in a cycle.
+    pub(super) fn order(&self) -> Result<Vec<usize>, Error> {
+        let mut remaining: BTreeSet<usize> = (0..self.names.len()).collect();
+        let mut order = Vec::new();
+        while let Some(first) = remaining.first().copied() {
+            let is_free = |root: &usize| self.publishers_of(*root).is_disjoint(&remaining);
+            let Some(next) = remaining.iter().copied().find(is_free) else {
+                return Err(self.cycle_error(first, &remaining));
+            };
+            remaining.remove(&next);
+            order.push(next);
+        }
+        Ok(order)
+    }
+
+    /// The error for the cycle that `start` leads to. Each of the `remaining` roots reads another
+    /// one of them.
+    fn cycle_error(&self, start: usize, remaining: &BTreeSet<usize>) -> Error {
+        let mut path = Vec::new();
+        let mut root = start;
+        while !path.contains(&root) {
+            path.push(root);
+            let publishers = self.publishers_of(root);
+            root = *publishers.intersection(remaining).next().unwrap_or(&root);
+        }
+
+        let cycle = path.into_iter().skip_while(|step| *step != root);
+        let chain: Vec<&str> = cycle.chain([root]).map(|root| self.name(root)).collect();
+        let summary = format!("the roots read each other in a cycle: {}", chain.join(" -> "));
+        Error::of(Diagnostic::error("roots.cycle", summary).with_help(
+            "each root reads the outputs of the next one; move what they need from each other into \
+             a root of its own, or run them one by one with -C",
+        ))
+    }
+
+    fn shared_state_error(&self, one: usize, other: usize, state: &StateIdentity) -> Error {
+        let summary = format!(
+            "the roots {} and {} have the same state, {}",
+            self.name(one),
+            self.name(other),
+            state.location()
+        );
+        let error = Diagnostic::error("roots.state", summary)
+            .with_detail("Each would destroy the objects of the other.");
+        Error::of(error.with_help("give each root its own $settings.state or backend"))
+    }
+
+    /// Starts a phase in which no root has had its turn.
+    pub(super) fn withdraw_all_outputs(&self) {
+        self.current().outputs.clear();
+    }
+
+    /// Starts a phase in which no root waits for the outputs of another.
+    pub(super) fn share_all_stored_outputs(&self) {
+        let all = (0..self.names.len()).map(|root| (root, OutputSource::Stored));
+        self.current().outputs = all.collect();
+    }
+
+    pub(super) fn share_outputs(&self, root: usize, source: OutputSource) {
+        self.current().outputs.insert(root, source);
+    }
+
+    pub(super) fn planned_outputs(&self, root: usize) -> Option<Arc<RootOutputs>> {
+        match self.current().outputs.get(&root)? {
+            OutputSource::Planned(outputs) => Some(Arc::clone(outputs)),
+            OutputSource::Stored => None,
+        }
+    }
+
+    /// Whether a root has read a publisher too early since the last call.
+    pub(super) fn has_read_early(&self, root: usize) -> bool {
+        self.current().early_readers.remove(&root)
+    }
+
+    pub(super) fn publishers_for(self: &Arc<Self>, reader: usize) -> Arc<dyn Publishers> {
+        let links = Arc::clone(self);
+        Arc::new(PublishersOfRoot { links, reader })
+    }
+
+    /// Reads the outputs of a project from pravo's state, because Terraform's has them only if it
+    /// is synced.
+    fn stored_project_outputs(&self, root: usize) -> Result<Option<Arc<RootOutputs>>, Error> {
+        let Some(loader) = self.loaders.get(root) else {
+            return Ok(None);
+        };
+        let state = loader.open_state()?.into_store().without_warnings();
+        let stored = StoredOutputs::read(&*current_view(&state)?)?;
+        Ok(stored.map(|project| {
+            Arc::new(RootOutputs {
+                published: None,
+                project: Some(project),
+            })
+        }))
+    }
+}
+
+struct PublishersOfRoot {
+    links: Arc<RootLinks>,
+    reader: usize,
+}
+
+impl Publishers for PublishersOfRoot {
+    fn outputs(&self, state: &StateIdentity) -> Result<Option<Arc<RootOutputs>>, Error> {
+        let links = &self.links;
+        let owners = links.possible_owners(self.reader, state);
+        links.add(self.reader, owners.iter().copied());
+
+        let mut current = links.current();
+        let mut found = None;
+        for owner in owners {
+            let Some(source) = current.outputs.get(&owner).cloned() else {
+                current.early_readers.insert(self.reader);
+                let summary = format!("the root {} has to come first", links.name(owner));
+                return Err(Error::message("roots.order", summary));
+            };
+            if links.owners.contains_key(state) {
+                found = Some((owner, source));
+            }
+        }
+        drop(current);
+
+        match (found, state) {
+            (Some((_, OutputSource::Planned(outputs))), _) => Ok(Some(outputs)),
+            (Some((owner, OutputSource::Stored)), StateIdentity::Terraform(_)) => {
+                links.stored_project_outputs(owner)
+            }
+            (Some((_, OutputSource::Stored)), StateIdentity::Pravo(_)) | (None, _) => Ok(None),
+        }
+    }
+}

@@ -1,0 +1,227 @@
+//! Runs a command in all roots that a pattern such as `./...` matches.
+//!
+//! Each root is an ordinary [`Workspace`](crate::Workspace), with its own state, lock and
+//! providers, and is open only during its turn. A root that reads another one is its *dependent*,
+//! and the other one is its *publisher*.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | Which directories are roots? | `discovery` |
+//! | Which variables and which stage does each root get? | `selection` |
+//! | Which states does a root own, and which does it read? | `inspection` |
+//! | Which root depends on which, and which outputs does a dependent get? | `links` |
+//! | When does a root get its turn? | `schedule` |
+//! | How are the roots planned for one review? | `planning` |
+//! | What is checked before a root is applied? | `applying` |
+//! | How is the plan of all roots saved? | `saved` |
+
+mod applying;
+mod discovery;
+mod inspection;
+mod links;
+mod planning;
+mod saved;
+mod schedule;
+mod selection;
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use pravo_diag::Diagnostic;
+
+pub use self::applying::{RootOutcome, RootResult, Unreviewed};
+pub use self::discovery::{is_pattern, looks_like_root};
+use self::inspection::{Inspection, inspect};
+use self::links::RootLinks;
+pub use self::planning::{PlanKeeping, RepositoryPlan, RootReview, RootStatus};
+use self::schedule::{Direction, Turn, in_parallel, wait_for};
+use crate::{Applied, CheckedPlan, Error, Interrupt, Loader};
+
+/// The roots that a command runs in.
+pub struct Repository {
+    /// Sorted by name. Elsewhere, a root is its index in this list.
+    roots: Vec<RepositoryRoot>,
+    links: Arc<RootLinks>,
+    task: RepositoryTask,
+    /// How many roots may be open at the same time.
+    parallelism: usize,
+    interrupt: Interrupt,
+    left_out: Vec<String>,
+}
+
+struct RepositoryRoot {
+    /// The path from the directory in which the command runs.
+    name: String,
+    loader: Loader,
+    /// Why the root cannot be loaded, if it cannot.
+    problem: Option<Error>,
+    has_outputs: bool,
+}
+
+/// What the roots are needed for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RepositoryTask {
+    /// The providers may be missing, so the roots are not evaluated and have no order.
+    Init,
+    Change,
+    Destroy,
+}
+
+/// Shows the plans of the roots. The methods are called from several threads.
+pub trait PlanObserver: Sync {
+    /// Gives the loader of a root its reporter and observer, before each turn of the root.
+    fn connect(&self, root: &str, loader: Loader) -> Loader;
+
+    /// Receives the plan of a root for the review, or the reason why there is none.
+    fn planned(&self, review: &RootReview, plan: Result<&CheckedPlan, &Error>);
+}
+
+/// Shows what the apply does in each root, and asks about changes that nobody has reviewed. The
+/// methods are called from several threads.
+#[async_trait]
+pub trait ApplyObserver: Sync {
+    /// Gives the loader of a root its reporter and observer, before each turn of the root.
+    fn connect(&self, root: &str, loader: Loader) -> Loader;
+
+    /// Shows a plan that goes beyond the review and cannot be approved.
+    fn show_unreviewed(&self, root: &str, reason: &Unreviewed, plan: &CheckedPlan);
+
+    /// Shows a plan that goes beyond the review, and returns whether to apply it.
+    async fn approve(&self, root: &str, reason: &Unreviewed, plan: &CheckedPlan) -> bool;
+
+    /// Receives the result of a root's apply, or the reason why it has not started.
+    fn applied(&self, root: &str, result: Result<&Applied, &Error>);
+}
+
+impl Repository {
+    /// Finds the roots that `patterns` match, starting at the directory of `base`.
+    ///
+    /// # Errors
+    /// If there are none, if none has a variable or the stage that was given, if two have the same
+    /// state, or if they read each other in a cycle. A root with errors of its own fails only in
+    /// its turn.
+    pub fn find(
+        base: &Loader,
+        patterns: &[String],
+        task: RepositoryTask,
+        parallelism: usize,
+    ) -> Result<Self, Error> {
+        let found = discovery::find(base, patterns, parallelism)?;
+        let selected = selection::select(base, found.roots, task, parallelism)?;
+        let mut repository = Self::of(base, selected.roots, task, parallelism)?;
+        repository.left_out = [found.left_out, selected.left_out].concat();
+        Ok(repository)
+    }
+
+    /// Inspects and links roots that have their final parameters.
+    fn of(
+        base: &Loader,
+        mut roots: Vec<RepositoryRoot>,
+        task: RepositoryTask,
+        parallelism: usize,
+    ) -> Result<Self, Error> {
+        roots.sort_by(|one, other| one.name.cmp(&other.name));
+        let inspections = in_parallel(&roots, parallelism, |root| match task {
+            RepositoryTask::Init => Inspection::of_uninstalled(&root.loader),
+            RepositoryTask::Change | RepositoryTask::Destroy => inspect(&root.loader, task),
+        })?;
+        let links = RootLinks::new(&roots, &inspections)?;
+        links.order()?;
+
+        for (root, inspection) in roots.iter_mut().zip(inspections) {
+            root.problem = root.problem.take().or(inspection.problem);
+            root.has_outputs = inspection.has_outputs;
+        }
+        Ok(Self {
+            roots,
+            links: Arc::new(links),
+            task,
+            parallelism,
+            interrupt: base.interrupt.clone(),
+            left_out: Vec::new(),
+        })
+    }
+
+    /// A sentence for each directory that the patterns match, but that the command leaves alone.
+    pub fn left_out(&self) -> &[String] {
+        &self.left_out
+    }
+
+    /// The name and the loader of each root, sorted by name, for a caller that works through them
+    /// itself. Dependents get the stored outputs of their publishers.
+    pub fn loaders(&self) -> impl Iterator<Item = (&str, Result<Loader, Error>)> {
+        self.links.share_all_stored_outputs();
+        let roots = self.roots.iter().enumerate();
+        roots.map(|(index, root)| (root.name.as_str(), self.loader_of(index)))
+    }
+
+    /// Runs `work` with the name and the loader of each root, side by side and without regard to
+    /// their order. Returns the names with the results, which are `None` after an interrupt.
+    ///
+    /// # Errors
+    /// If no thread can be started.
+    pub fn run_unordered<T: Send>(
+        &self,
+        work: impl AsyncFn(&str, Result<Loader, Error>) -> T + Sync,
+    ) -> Result<Vec<(&str, Option<T>)>, Error> {
+        self.links.share_all_stored_outputs();
+        let results = self.run_in_order(Direction::Any, |index, root| {
+            Turn::Passed(wait_for(work(&root.name, self.loader_of(index))))
+        })?;
+        let names = self.roots.iter().map(|root| root.name.as_str());
+        Ok(names.zip(results).collect())
+    }
+
+    /// The loader for a root's turn, which gets the outputs of other roots from this command.
+    fn loader_of(&self, index: usize) -> Result<Loader, Error> {
+        let root = self.roots.get(index).ok_or_else(|| no_roots("the list"))?;
+        if let Some(problem) = &root.problem {
+            return Err(problem.clone());
+        }
+        let mut loader = root.loader.clone();
+        loader.publishers = Some(self.links.publishers_for(index));
+        Ok(loader)
+    }
+
+    /// The order in which roots are changed.
+    fn direction(&self) -> Direction {
+        if self.task == RepositoryTask::Destroy {
+            Direction::DependentsFirst
+        } else {
+            Direction::PublishersFirst
+        }
+    }
+
+    /// The indexes of the roots in the order of [`Self::direction`].
+    fn order(&self) -> Result<Vec<usize>, Error> {
+        let mut order = self.links.order()?;
+        if self.direction() == Direction::DependentsFirst {
+            order.reverse();
+        }
+        Ok(order)
+    }
+
+    fn names(&self, indexes: impl IntoIterator<Item = usize>) -> Vec<String> {
+        let roots = indexes.into_iter().filter_map(|index| self.roots.get(index));
+        roots.map(|root| root.name.clone()).collect()
+    }
+}
+
+impl RepositoryRoot {
+    fn new(name: String, loader: Loader) -> Self {
+        Self {
+            name,
+            loader,
+            problem: None,
+            has_outputs: false,
+        }
+    }
+}
+
+fn no_roots(pattern: &str) -> Error {
+    let error = Diagnostic::error("roots.none", format!("{pattern} matches no root"));
+    Error::of(error.with_help(
+        "a root is a directory with pravo.lock, with .tf files, or with CUE that declares \
+         resources or $settings",
+    ))
+}

@@ -1,0 +1,361 @@
+//! Plans all roots for one review. Each dependent gets the outputs that its publishers will have.
+//!
+//! Nothing is locked or written, and none of these plans is applied as it is: `applying` plans each
+//! root again with real values, and compares the two.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use pravo_diag::{Diagnostic, codes};
+use pravo_engine::Plan;
+use pravo_model::plan::Summary;
+use serde::{Deserialize, Serialize};
+
+use super::links::OutputSource;
+use super::schedule::{Turn, wait_for};
+use super::{Repository, PlanObserver, RepositoryRoot, RepositoryTask};
+use crate::loader::publishers::RootOutputs;
+use crate::run::plan::PlanUse;
+use crate::run::saved::EncodedPlan;
+use crate::{CheckedPlan, Error, PlanOptions, Workspace};
+
+/// What the plans of the roots are kept for once they have been shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PlanKeeping {
+    Nothing,
+    /// The same command applies them.
+    Apply,
+    /// They are saved to a file.
+    File,
+}
+
+/// The plans of all roots.
+pub struct RepositoryPlan {
+    /// In the order in which the roots are applied.
+    pub roots: Vec<RootReview>,
+    pub is_destroy: bool,
+    pub(super) options: PlanOptions,
+    /// The file that the plan was read from, if any.
+    pub(super) file: Option<PathBuf>,
+}
+
+/// What the review shows of one root, apart from its plan. This is part of a stored format.
+#[derive(Default, Serialize, Deserialize)]
+pub struct RootReview {
+    pub name: String,
+    pub status: RootStatus,
+    /// The roots of this command whose outputs it reads.
+    pub publishers: Vec<String>,
+    /// For each publisher that has any, the outputs that are not wholly known before its apply.
+    pub known_after_apply: BTreeMap<String, Vec<String>>,
+    /// The roots because of which it is postponed or skipped. It is empty after an interrupt.
+    pub waits_for: Vec<String>,
+    pub summary: Summary,
+    /// How many outputs change.
+    pub changed_outputs: usize,
+    /// How many resources its plan holds back.
+    pub held_back: usize,
+    #[serde(skip)]
+    pub(super) plan: Option<EncodedPlan>,
+    /// Whether an apply has something to record although nothing changes, such as a refresh.
+    #[serde(skip)]
+    pub(super) records_something: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RootStatus {
+    Unchanged,
+    Changes,
+    /// It cannot be planned until other roots have been applied.
+    Postponed,
+    Failed,
+    /// It depends on a root that has failed, or the command was interrupted.
+    #[default]
+    Skipped,
+}
+
+impl RepositoryPlan {
+    /// Whether any root has one of these statuses.
+    pub fn has_status(&self, statuses: &[RootStatus]) -> bool {
+        let mut roots = self.roots.iter();
+        roots.any(|root| statuses.contains(&root.status))
+    }
+
+    /// Whether an apply may change something, and so needs an approval.
+    pub fn may_change_something(&self) -> bool {
+        let has_plan = |root: &RootReview| root.status == RootStatus::Failed && root.plan.is_some();
+        self.has_status(&[RootStatus::Changes, RootStatus::Postponed])
+            || self.roots.iter().any(has_plan)
+    }
+
+    /// The sum of the counts of all roots.
+    pub fn summary(&self) -> Summary {
+        let mut total = Summary::default();
+        for RootReview { summary, .. } in &self.roots {
+            total.add = total.add.saturating_add(summary.add);
+            total.change = total.change.saturating_add(summary.change);
+            total.destroy = total.destroy.saturating_add(summary.destroy);
+            total.import = total.import.saturating_add(summary.import);
+        }
+        total
+    }
+}
+
+/// What is the same for the plans of all roots.
+struct PlanRequest<'a> {
+    options: &'a PlanOptions,
+    keeping: PlanKeeping,
+    observer: &'a dyn PlanObserver,
+}
+
+impl Repository {
+    /// Plans every root whose publishers can be planned.
+    ///
+    /// # Errors
+    /// If the roots turn out to read each other in a cycle. The errors of a root go to `observer`.
+    pub fn plan(
+        &self,
+        options: &PlanOptions,
+        keeping: PlanKeeping,
+        observer: &dyn PlanObserver,
+    ) -> Result<RepositoryPlan, Error> {
+        self.begin_phase();
+        let request = PlanRequest {
+            options,
+            keeping,
+            observer,
+        };
+        let mut reviews = self.run_in_order(self.direction(), |index, root| {
+            self.plan_root(index, root, &request)
+        })?;
+
+        // The order puts the reasons for a root's status before that root.
+        let mut statuses = BTreeMap::new();
+        let mut roots = Vec::new();
+        for index in self.order()? {
+            let review = reviews.get_mut(index).and_then(Option::take);
+            let review = review.unwrap_or_else(|| self.review_without_turn(index, &statuses));
+            statuses.insert(index, review.status);
+            roots.push(review);
+        }
+        Ok(RepositoryPlan {
+            roots,
+            is_destroy: self.task == RepositoryTask::Destroy,
+            options: options.clone(),
+            file: None,
+        })
+    }
+
+    /// Says which outputs are available before any root has had its turn.
+    pub(super) fn begin_phase(&self) {
+        if self.task == RepositoryTask::Destroy {
+            self.links.share_all_stored_outputs();
+        } else {
+            self.links.withdraw_all_outputs();
+        }
+    }
+
+    fn plan_root(
+        &self,
+        index: usize,
+        root: &RepositoryRoot,
+        request: &PlanRequest<'_>,
+    ) -> Turn<RootReview> {
+        let possible_dependents = self.possible_dependents(root);
+        if !possible_dependents.is_empty() {
+            return Turn::Stopped(RootReview {
+                waits_for: possible_dependents,
+                ..self.new_review(index)
+            });
+        }
+
+        let planned = wait_for(self.open_and_plan(index, root, request));
+        if self.links.has_read_early(index) {
+            return Turn::Again;
+        }
+
+        let mut review = self.new_review(index);
+        let kept = planned.and_then(|(workspace, plan)| {
+            review.plan = keep(&workspace, &plan, request.keeping)?;
+            Ok((planned_outputs(&workspace, plan.inner()), plan))
+        });
+        let (outputs, plan) = match kept {
+            Ok(kept) => kept,
+            Err(error) => {
+                review.set_error(&error);
+                request.observer.planned(&review, Err(&error));
+                return Turn::Stopped(review);
+            }
+        };
+        review.set_plan(&plan);
+        request.observer.planned(&review, Ok(&plan));
+
+        match outputs {
+            _ if review.status == RootStatus::Failed => Turn::Stopped(review),
+            _ if self.task == RepositoryTask::Destroy => Turn::Passed(review),
+            Some(outputs) => {
+                let source = OutputSource::Planned(Arc::new(outputs));
+                self.links.share_outputs(index, source);
+                Turn::Passed(review)
+            }
+            None => Turn::Stopped(review),
+        }
+    }
+
+    async fn open_and_plan(
+        &self,
+        index: usize,
+        root: &RepositoryRoot,
+        request: &PlanRequest<'_>,
+    ) -> Result<(Workspace, CheckedPlan), Error> {
+        let loader = request.observer.connect(&root.name, self.loader_of(index)?);
+        let workspace = loader.open_with(self.task == RepositoryTask::Destroy)?;
+
+        // The review has to show what the plan under the lock will find with its further reads.
+        let intended_use = match request.keeping {
+            PlanKeeping::Apply => PlanUse::Apply,
+            PlanKeeping::Nothing | PlanKeeping::File => PlanUse::Review,
+        };
+        let plan = workspace.plan_for(intended_use, request.options).await?;
+        Ok((workspace, plan))
+    }
+
+    /// In a destroy, the roots whose errors hide whether they read the outputs of `root`.
+    fn possible_dependents(&self, root: &RepositoryRoot) -> Vec<String> {
+        if self.task != RepositoryTask::Destroy || !root.has_outputs || root.problem.is_some() {
+            return Vec::new();
+        }
+        let unreadable = self.roots.iter().filter(|other| other.problem.is_some());
+        unreadable.map(|other| other.name.clone()).collect()
+    }
+
+    /// A review that says only what the root reads.
+    fn new_review(&self, index: usize) -> RootReview {
+        let publishers = self.links.publishers_of(index);
+        let mut known_after_apply = BTreeMap::new();
+        for (publisher, name) in publishers.iter().zip(self.names(publishers.clone())) {
+            let outputs = self.links.planned_outputs(*publisher);
+            let unknown = outputs.map_or_else(Vec::new, |outputs| unknown_names(&outputs));
+            if !unknown.is_empty() {
+                known_after_apply.insert(name, unknown);
+            }
+        }
+        RootReview {
+            name: self.names([index]).concat(),
+            publishers: self.names(publishers),
+            known_after_apply,
+            ..RootReview::default()
+        }
+    }
+
+    /// The review of a root that has not been planned. `statuses` has those of its prerequisites.
+    fn review_without_turn(
+        &self,
+        index: usize,
+        statuses: &BTreeMap<usize, RootStatus>,
+    ) -> RootReview {
+        let mut review = self.new_review(index);
+        if self.interrupt.level() > 0 {
+            return review;
+        }
+
+        let has_failed = |root: &usize| {
+            matches!(
+                statuses.get(root),
+                Some(RootStatus::Failed | RootStatus::Skipped)
+            )
+        };
+        let prerequisites = self.prerequisites(index, self.direction());
+        review.waits_for = self.names(prerequisites.iter().copied().filter(has_failed));
+        if review.waits_for.is_empty() {
+            let has_no_outputs = |root: &usize| self.links.planned_outputs(*root).is_none();
+            review.waits_for = self.names(prerequisites.into_iter().filter(has_no_outputs));
+            review.status = RootStatus::Postponed;
+        }
+        review
+    }
+}
+
+impl RootReview {
+    fn set_plan(&mut self, checked: &CheckedPlan) {
+        let plan = checked.inner();
+        self.summary = plan.document.summary;
+        self.changed_outputs = plan.published().len() + plan.outputs().len();
+        self.held_back = checked.held_back().len();
+        self.records_something = plan.records_something();
+        self.status = if checked.is_refused() || !checked.blocked().is_empty() {
+            RootStatus::Failed
+        } else if checked.is_empty() && self.held_back == 0 {
+            RootStatus::Unchanged
+        } else {
+            RootStatus::Changes
+        };
+    }
+
+    /// A root is only postponed if all that it lacks is a value, and a publisher may supply that.
+    fn set_error(&mut self, error: &Error) {
+        let lacks_value = |error: &Diagnostic| error.code == codes::SPECIFICATION_PRESENCE;
+        let mut errors = error.diagnostics.iter().filter(|one| one.is_error());
+        if !self.known_after_apply.is_empty() && errors.all(lacks_value) {
+            self.status = RootStatus::Postponed;
+            self.waits_for = self.known_after_apply.keys().cloned().collect();
+        } else {
+            self.status = RootStatus::Failed;
+        }
+    }
+}
+
+/// Encodes a plan if it will be needed again. That takes much less memory than the plan does.
+fn keep(
+    workspace: &Workspace,
+    plan: &CheckedPlan,
+    keeping: PlanKeeping,
+) -> Result<Option<EncodedPlan>, Error> {
+    match keeping {
+        _ if plan.is_refused() => Ok(None),
+        PlanKeeping::Nothing => Ok(None),
+        PlanKeeping::File => workspace.encode_plan(plan).map(Some),
+        PlanKeeping::Apply if plan.is_empty() => Ok(None),
+        PlanKeeping::Apply => {
+            let bytes = plan.inner().encode();
+            Ok(Some(EncodedPlan {
+                bytes: bytes.map_err(|error| Error::message("plan.file", error.to_string()))?,
+                git_rule: None,
+            }))
+        }
+    }
+}
+
+/// The outputs that a root will have after its apply. `None` if its plan cannot tell.
+fn planned_outputs(workspace: &Workspace, plan: &Plan) -> Option<RootOutputs> {
+    // A resource that is held back answers from its record, which a later round may change.
+    if !plan.document.held_back.is_empty() {
+        return None;
+    }
+
+    let mut outputs = RootOutputs::default();
+    if workspace.settings().publishes {
+        outputs.published = Some(plan.publication()?.values_after()?);
+    }
+    if workspace.root().project().is_some() {
+        outputs.project = Some(plan.outputs_after()?.clone());
+    }
+    Some(outputs)
+}
+
+/// The names of the outputs that are not wholly known.
+fn unknown_names(outputs: &RootOutputs) -> Vec<String> {
+    let published = outputs.published.iter();
+    let published = published.flat_map(|values| values.value.as_map().into_iter().flatten());
+    let project = outputs.project.iter().flat_map(|project| &project.0);
+    let mut names: Vec<String> = published
+        .chain(project.map(|(name, output)| (name, &output.value)))
+        .filter(|(_, value)| !value.is_wholly_known())
+        .map(|(name, _)| name.to_string())
+        .collect();
+    names.sort();
+    names.dedup();
+    names
+}

@@ -1,0 +1,288 @@
+//! `init`, `plan`, `apply`, `drift` and `destroy` in several roots, and `show` for their saved plan.
+//!
+//! `pravo_workspace::repository` decides what runs when. This module only prints and asks.
+
+mod applying;
+mod console;
+mod planning;
+
+use std::num::NonZeroUsize;
+use std::path::{Path, PathBuf};
+
+use clap::{Args, ValueHint};
+use pravo_workspace::repository::{Repository, RepositoryPlan, RepositoryTask};
+use pravo_workspace::{Loader, PlanOptions};
+use serde_json::{Value as Json, json};
+
+use self::applying::ApplyRequest;
+use self::console::{Console, RecordedOutput};
+use super::drift::{self, Drift};
+use super::init::{self, Init};
+use super::planning::Planning;
+use crate::cli::Command;
+use crate::context::{CommandContext, Startup};
+use crate::exit::{Done, Failure, Outcome};
+use crate::render::document::{Phase, head, write_diagnostics};
+use crate::render::roots::{self, TableRow};
+
+/// Each root that is open has its own providers, some of which need hundreds of megabytes.
+const DEFAULT_PARALLELISM: usize = 4;
+
+/// The options that run a command in several roots.
+#[derive(Clone, Debug, Default, Args)]
+pub(crate) struct RootSelection {
+    /// Run in every root below a directory, as in `./...`, which also works without the option's
+    /// name, or in one root; repeatable
+    #[arg(long = "roots", value_name = "PATTERN", value_hint = ValueHint::DirPath)]
+    patterns: Vec<String>,
+    /// How many roots may run at the same time [default: 4]
+    #[arg(long, value_name = "N")]
+    parallel_roots: Option<NonZeroUsize>,
+}
+
+impl RootSelection {
+    fn is_given(&self) -> bool {
+        !self.patterns.is_empty()
+    }
+
+    fn parallelism(&self) -> usize {
+        self.parallel_roots
+            .map_or(DEFAULT_PARALLELISM, NonZeroUsize::get)
+    }
+
+    /// Finds the roots, and says which directories are left out.
+    fn find(
+        &self,
+        context: &CommandContext,
+        base: &Loader,
+        task: RepositoryTask,
+    ) -> Result<Repository, Failure> {
+        let repository = Repository::find(base, &self.patterns, task, self.parallelism())?;
+        for sentence in repository.left_out() {
+            context.terminal.note(&roots::note(sentence));
+        }
+        Ok(repository)
+    }
+}
+
+/// Runs a command if it has a pattern of roots, or the saved plan of several. Returns `None` for
+/// any other command.
+pub(super) async fn run(startup: &Startup, command: &Command) -> Option<Outcome> {
+    run_or_decline(startup, command).await.transpose()
+}
+
+async fn run_or_decline(startup: &Startup, command: &Command) -> Result<Option<Done>, Failure> {
+    let done = match command {
+        Command::Init(given) if given.arguments.roots.is_given() => {
+            initialise(&startup.enter()?, &given.arguments).await?
+        }
+        Command::Drift(given) if given.arguments.roots.is_given() => {
+            let context = startup.enter()?;
+            let outcome = check_drift(&context, &given.arguments);
+            with_failure_document(&context, given.arguments.json, "roots_drift", outcome)?
+        }
+        Command::Plan(given) if given.arguments.roots.is_given() => {
+            let context = startup.enter()?;
+            let outcome = planning::run(&context, &given.arguments);
+            with_failure_document(&context, given.arguments.json, "roots_plan", outcome)?
+        }
+        Command::Destroy(given) if given.arguments.roots.is_given() => {
+            applying::run(&startup.enter()?, ApplyRequest::destroy(&given.arguments)).await?
+        }
+        Command::Apply(given) => {
+            let arguments = &given.arguments;
+            let saved = saved_plan(startup, arguments.file.as_deref())?;
+            if arguments.file.is_some() && arguments.roots.is_given() {
+                let summary = "a saved plan names its roots itself, so it takes no pattern";
+                return Err(Failure::message("arguments", summary));
+            }
+            if saved.is_none() && !arguments.roots.is_given() {
+                return Ok(None);
+            }
+            applying::run(&startup.enter()?, ApplyRequest::apply(arguments, saved)).await?
+        }
+        Command::Show(given) => match saved_plan(startup, given.arguments.file.as_deref())? {
+            Some(saved) => planning::show_saved(&startup.enter()?, &given.arguments, &saved)?,
+            None => return Ok(None),
+        },
+        _ => return Ok(None),
+    };
+    Ok(Some(done))
+}
+
+/// The plan in `file`, if it is a plan of several roots.
+fn saved_plan(startup: &Startup, file: Option<&Path>) -> Result<Option<RepositoryPlan>, Failure> {
+    match file {
+        Some(file) => Ok(RepositoryPlan::read(&startup.enter()?.base, file)?),
+        None => Ok(None),
+    }
+}
+
+/// With `--json`, prints a document of the type `kind` for a failure that concerns no single root.
+fn with_failure_document(
+    context: &CommandContext,
+    is_json: bool,
+    kind: &str,
+    outcome: Outcome,
+) -> Outcome {
+    if is_json && let Err(failure) = &outcome {
+        let diagnostics = write_diagnostics(&failure.diagnostics, &failure.sources, Phase::Plan);
+        let mut document = Json::Object(head(kind));
+        document["roots"] = json!([]);
+        document["diagnostics"] = diagnostics.into();
+        context.terminal.json(&document);
+    }
+    outcome
+}
+
+/// The options for the plan of each root.
+///
+/// # Errors
+/// If one of them names an address, which means something only in one root.
+fn plan_options(context: &CommandContext, planning: &Planning) -> Result<PlanOptions, Failure> {
+    let mut options = planning.options();
+    refuse_options(&[
+        ("--target", !options.targets.is_empty()),
+        ("--exclude", !options.excludes.is_empty()),
+        ("--replace", !options.replace.is_empty()),
+        ("--retry", !options.retry.is_empty()),
+        ("--relocate", !options.relocate.is_empty()),
+        ("--also-at", !options.also_at.is_empty()),
+        ("--invoke", !options.invoke.is_empty()),
+    ])?;
+    options.policies = policies(context, planning);
+    Ok(options)
+}
+
+/// Fails if any of these options, each with whether it was given, was given.
+fn refuse_options(options: &[(&str, bool)]) -> Result<(), Failure> {
+    let Some((name, _)) = options.iter().find(|(_, is_given)| *is_given) else {
+        return Ok(());
+    };
+    let error = pravo_diag::Diagnostic::error("arguments", format!("{name} needs a single root"));
+    Err(Failure::of(
+        error.with_help("choose the root with -C DIR, in place of the pattern"),
+    ))
+}
+
+/// The paths of `--policy`, which start at the command's directory and not at each root.
+fn policies(context: &CommandContext, planning: &Planning) -> Vec<PathBuf> {
+    let policies = planning.policies.iter();
+    policies.map(|path| context.directory().join(path)).collect()
+}
+
+/// The loader from which the loaders of the roots are derived.
+fn base_loader(context: &CommandContext, planning: &Planning) -> Loader {
+    context
+        .loader(&planning.evaluation)
+        .with_policy_tags(&policies(context, planning))
+}
+
+/// Initialises one root after the other, because each has its own approvals and may ask for them.
+async fn initialise(context: &CommandContext, arguments: &Init) -> Outcome {
+    let terminal = &context.terminal;
+    let selection = &arguments.roots;
+    let base = context.loader(&arguments.evaluation);
+    let repository = selection.find(context, &base, RepositoryTask::Init)?;
+
+    let mut rows = Vec::new();
+    for (name, loader) in repository.loaders() {
+        terminal.line(&roots::title(name, terminal.out));
+        let outcome = match loader {
+            Ok(loader) => init::run(&context.for_root(loader, terminal.clone()), arguments).await,
+            Err(error) => Err(error.into()),
+        };
+        if let Err(failure) = &outcome {
+            terminal.report(&failure.diagnostics, &failure.sources);
+        }
+        terminal.line("");
+        rows.push(match outcome {
+            Ok(Done::Success) => TableRow::remark(name, "initialised"),
+            _ => TableRow::problem(name, "failed"),
+        });
+    }
+    terminal.print(&roots::table(&rows, terminal.out));
+    if rows.iter().any(TableRow::is_problem) {
+        return Ok(Done::Failed);
+    }
+
+    // Only now can the roots be evaluated, which shows whether they read each other in a cycle.
+    let task = RepositoryTask::Change;
+    Repository::find(&base, &selection.patterns, task, selection.parallelism())?;
+    Ok(Done::Success)
+}
+
+/// Checks all roots for drift. A root needs only the stored outputs of others, so none waits.
+fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
+    let terminal = &context.terminal;
+    let base = context.loader(&arguments.evaluation);
+    let repository = arguments.roots.find(context, &base, RepositoryTask::Change)?;
+    let console = Console::new(terminal.clone());
+
+    let results = repository.run_unordered(async |name, loader| {
+        let (recorder, output) = RecordedOutput::new(terminal);
+        let outcome = match loader {
+            Ok(loader) => {
+                let loader = loader.with_reporter(console.terminal_of(name));
+                drift::run(&context.for_root(loader, recorder.clone()), arguments).await
+            }
+            Err(error) => Err(error.into()),
+        };
+        let mut diagnostics = Vec::new();
+        if let Err(failure) = &outcome {
+            recorder.report(&failure.diagnostics, &failure.sources);
+            diagnostics = write_diagnostics(&failure.diagnostics, &failure.sources, Phase::Plan);
+        }
+        RootDrift {
+            done: outcome.unwrap_or(Done::Failed),
+            diagnostics,
+            output,
+        }
+    })?;
+
+    let mut done = Done::Success;
+    let mut rows = Vec::new();
+    let mut documents = Vec::new();
+    for (name, result) in results {
+        let status = match result.as_ref().map(|result| result.done) {
+            Some(Done::Success) => "unchanged",
+            Some(Done::Difference) => "drift",
+            Some(Done::Failed) => "failed",
+            None => "skipped",
+        };
+        match result.as_ref().map_or(Done::Failed, |result| result.done) {
+            Done::Success => rows.push(TableRow::remark(name, "no drift")),
+            other => {
+                rows.push(TableRow::problem(name, status));
+                done = if done == Done::Failed { done } else { other };
+            }
+        }
+
+        let mut document = json!({ "root": name, "status": status, "drift": null });
+        document["diagnostics"] = json!([]);
+        if let Some(result) = result {
+            result.output.replay(name, terminal);
+            document["drift"] = result.output.take_document();
+            document["diagnostics"] = result.diagnostics.into();
+        }
+        documents.push(document);
+    }
+
+    if arguments.json {
+        let mut document = Json::Object(head("roots_drift"));
+        document["roots"] = documents.into();
+        document["diagnostics"] = json!([]);
+        terminal.json(&document);
+    } else {
+        terminal.print(&roots::table(&rows, terminal.out));
+    }
+    Ok(done)
+}
+
+/// The result of `drift` in one root.
+struct RootDrift {
+    done: Done,
+    /// Why the check could not start, as JSON.
+    diagnostics: Vec<Json>,
+    output: std::sync::Arc<RecordedOutput>,
+}

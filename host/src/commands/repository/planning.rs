@@ -1,0 +1,203 @@
+//! `pravo plan` in several roots, and `pravo show` for the plan that it saves.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+
+use pravo_diag::{Diagnostic, Severity};
+use pravo_workspace::repository::{
+    PlanKeeping, PlanObserver, RepositoryPlan, RepositoryTask, RootReview, RootStatus,
+};
+use pravo_workspace::{CheckedPlan, Error, Loader, check_plan_destination};
+
+use super::console::{Console, RecordedOutput, locked};
+use super::{base_loader, plan_options, refuse_options};
+use crate::commands::plan::Plan;
+use crate::commands::planning::{self, failed_document};
+use crate::commands::show::Show;
+use crate::context::CommandContext;
+use crate::exit::{Done, Failure, Outcome};
+use crate::observer::QuietObserver;
+use crate::render::plan::PlanFormat;
+use crate::render::roots;
+use crate::terminal::Terminal;
+
+/// Plans all roots, prints their plans and a table, and saves them if `--out` is given.
+pub(super) fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
+    let options = plan_options(context, &arguments.planning)?;
+    refuse_options(&[
+        ("--generate-config-out", arguments.generate_config_out.is_some()),
+        ("--activity", arguments.activity),
+    ])?;
+    let base = base_loader(context, &arguments.planning);
+    let mut keeping = PlanKeeping::Nothing;
+    if let Some(file) = &arguments.out {
+        check_plan_destination(&base, file)?;
+        keeping = PlanKeeping::File;
+    }
+
+    let task = task_for(arguments.destroy);
+    let repository = arguments.roots.find(context, &base, task)?;
+    let show_sensitive = arguments.planning.show_sensitive;
+    let format = arguments.detail.format(&context.terminal, show_sensitive);
+    let review = Review::new(&context.terminal, format, arguments.json);
+    let plan = repository.plan(&options, keeping, &review)?;
+    review.print_plans(&plan);
+    review.print_table(&plan);
+
+    if plan.has_status(&[RootStatus::Failed, RootStatus::Skipped]) {
+        return Ok(Done::Failed);
+    }
+    let has_work = plan.may_change_something();
+    if let Some(file) = &arguments.out
+        && let Err(error) = plan.save(&base, file)
+    {
+        // With `--json`, the document has been printed, and must stay the only one.
+        context.terminal.report(&error.diagnostics, &error.sources);
+        return Ok(Done::Failed);
+    }
+    Ok(if has_work && arguments.detailed_exitcode {
+        Done::Difference
+    } else {
+        Done::Success
+    })
+}
+
+pub(super) fn task_for(is_destroy: bool) -> RepositoryTask {
+    if is_destroy {
+        RepositoryTask::Destroy
+    } else {
+        RepositoryTask::Change
+    }
+}
+
+/// Prints a saved plan of several roots.
+pub(super) fn show_saved(
+    context: &CommandContext,
+    arguments: &Show,
+    saved: &RepositoryPlan,
+) -> Outcome {
+    if arguments.html {
+        let error = Diagnostic::error("arguments", "--html needs the plan of a single root");
+        return Err(Failure::of(error.with_help("use --markdown")));
+    }
+
+    let terminal = &context.terminal;
+    let base = context.loader(&arguments.evaluation);
+    let format = arguments.detail.format(terminal, arguments.show_sensitive);
+    let review = Review::new(terminal, format, arguments.json);
+    let mut sections = Vec::new();
+    for root in &saved.roots {
+        let Some(plan) = saved.plan_of(root, &base)? else {
+            continue;
+        };
+        if arguments.markdown {
+            sections.extend(roots::MarkdownSection::new(root, &plan, format));
+        } else {
+            review.planned(root, Ok(&CheckedPlan::without_policies(plan)));
+        }
+    }
+
+    if arguments.markdown {
+        terminal.print(&roots::markdown(saved, &sections));
+    } else {
+        review.print_plans(saved);
+        review.print_table(saved);
+    }
+    Ok(Done::Success)
+}
+
+/// Collects the plans of the roots as they arrive, to print them in the order of the roots.
+pub(super) struct Review {
+    terminal: Arc<Terminal>,
+    console: Arc<Console>,
+    format: PlanFormat,
+    is_json: bool,
+    outputs: Mutex<BTreeMap<String, Arc<RecordedOutput>>>,
+}
+
+impl Review {
+    pub(super) fn new(terminal: &Arc<Terminal>, format: PlanFormat, is_json: bool) -> Self {
+        Self {
+            terminal: terminal.clone(),
+            console: Console::new(terminal.clone()),
+            format,
+            is_json,
+            outputs: Mutex::default(),
+        }
+    }
+
+    /// Prints the plan of each root that has something to say, or the whole review as JSON.
+    pub(super) fn print_plans(&self, plan: &RepositoryPlan) {
+        let mut outputs = locked(&self.outputs);
+        let mut documents = Vec::new();
+        for root in &plan.roots {
+            let output = outputs.remove(&root.name).unwrap_or_default();
+            output.replay(&root.name, &self.terminal);
+            documents.push(output.take_document());
+        }
+        if self.is_json {
+            self.terminal.json(&roots::plan_document(plan, documents));
+        }
+    }
+
+    pub(super) fn print_table(&self, plan: &RepositoryPlan) {
+        if !self.is_json {
+            let terminal = &self.terminal;
+            terminal.print(&roots::plan_table(plan, terminal.out));
+        }
+    }
+
+    fn record_plan(&self, recorder: &Terminal, root: &RootReview, checked: &CheckedPlan) {
+        let plan = checked.inner();
+        let is_worth_showing = root.status != RootStatus::Unchanged
+            || !plan.document.drift.is_empty()
+            || plan.never_read() > 0;
+        if self.is_json {
+            recorder.json(&planning::document(checked, self.format.view.show_sensitive));
+        } else if is_worth_showing {
+            if root.status != RootStatus::Unchanged {
+                recorder.print(&roots::unknown_outputs_text(root));
+            }
+            recorder.print("\n");
+            planning::show(recorder, checked, self.format);
+        } else {
+            recorder.report(&plan.document.warnings, &plan.sources);
+        }
+    }
+
+    fn record_error(&self, recorder: &Terminal, root: &RootReview, error: &Error) {
+        let mut failure = Failure::from(error.clone());
+        if root.status == RootStatus::Postponed {
+            for reason in failure.diagnostics.iter_mut().filter(|one| one.is_error()) {
+                reason.severity = Severity::Warning;
+                reason.help = roots::postponed_help(root);
+            }
+        }
+
+        if !self.is_json {
+            recorder.print(&roots::unknown_outputs_text(root));
+        } else {
+            // An empty list of changes must not be mistaken for a plan.
+            let diagnostics = failed_document(&failure)["diagnostics"].take();
+            recorder.json(&diagnostics);
+        }
+        recorder.report(&failure.diagnostics, &failure.sources);
+    }
+}
+
+impl PlanObserver for Review {
+    fn connect(&self, root: &str, loader: Loader) -> Loader {
+        let terminal = self.console.terminal_of(root);
+        let observer = Arc::new(QuietObserver::new(terminal.clone()));
+        loader.with_reporter(terminal).with_observer(observer)
+    }
+
+    fn planned(&self, root: &RootReview, plan: Result<&CheckedPlan, &Error>) {
+        let (recorder, output) = RecordedOutput::new(&self.terminal);
+        match plan {
+            Ok(checked) => self.record_plan(&recorder, root, checked),
+            Err(error) => self.record_error(&recorder, root, error),
+        }
+        locked(&self.outputs).insert(root.name.clone(), output);
+    }
+}
