@@ -74,7 +74,10 @@ fn name_root_patterns(arguments: &mut [OsString]) {
         // The option is refused if the command lacks it, or if the argument is an option's value.
         let option = OsString::from(format!("--roots={pattern}"));
         let attempt = before.iter().chain([&option]);
-        if Invocation::definition().try_get_matches_from(attempt).is_ok() {
+        if Invocation::definition()
+            .try_get_matches_from(attempt)
+            .is_ok()
+        {
             rest[0] = option;
         }
     }

@@ -46,6 +46,7 @@ mod release;
 mod released_api;
 mod remote_state;
 mod repeated_errors;
+mod roots;
 mod sandbox;
 mod sdk;
 mod secrets;

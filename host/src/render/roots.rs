@@ -102,7 +102,10 @@ fn other_changes(root: &RootReview) -> String {
         remarks.push(format!("{} to import", root.summary.import));
     }
     if root.changed_outputs > 0 {
-        remarks.push(format!("changes {}", counted(root.changed_outputs, "output")));
+        remarks.push(format!(
+            "changes {}",
+            counted(root.changed_outputs, "output")
+        ));
     }
     if root.held_back > 0 {
         remarks.push(format!("{} held back", root.held_back));
@@ -152,7 +155,10 @@ pub(crate) fn postponed_help(root: &RootReview) -> String {
 }
 
 pub(crate) fn root_question(root: &str) -> String {
-    format!("Do you want to perform these actions in {}?", plain_line(root))
+    format!(
+        "Do you want to perform these actions in {}?",
+        plain_line(root)
+    )
 }
 
 /// The introduction of a plan that comes up during an apply.
@@ -276,7 +282,10 @@ pub(crate) fn results_text(
             "To finish, run the same command again."
         };
         let head = format!("{word} incomplete!");
-        format!("{} Roots: {counts}.\n{advice}", paint.paint(Color::Red, &head))
+        format!(
+            "{} Roots: {counts}.\n{advice}",
+            paint.paint(Color::Red, &head)
+        )
     };
 
     // The table of the review has just said the same.
@@ -386,7 +395,11 @@ pub(crate) fn markdown(plan: &RepositoryPlan, sections: &[MarkdownSection]) -> S
     for with_diff in [false, true] {
         for &index in &by_importance {
             let section = &sections[index];
-            let wanted = if with_diff { &section.full } else { &section.summary };
+            let wanted = if with_diff {
+                &section.full
+            } else {
+                &section.summary
+            };
             if let Some(left) = (room + chosen[index].len()).checked_sub(wanted.len()) {
                 room = left;
                 chosen[index] = wanted;
@@ -413,7 +426,12 @@ pub(crate) fn markdown(plan: &RepositoryPlan, sections: &[MarkdownSection]) -> S
 fn markdown_table(plan: &RepositoryPlan) -> String {
     let mut roots: Vec<&RootReview> = plan.roots.iter().collect();
     if roots.len() > MOST_MARKDOWN_ROWS {
-        roots.sort_by_key(|root| (root.summary.destroy == 0, root.status == RootStatus::Unchanged));
+        roots.sort_by_key(|root| {
+            (
+                root.summary.destroy == 0,
+                root.status == RootStatus::Unchanged,
+            )
+        });
     }
 
     // In a table, a bar ends the cell even inside a code span.

@@ -250,7 +250,11 @@ impl ApplyObserver for RepositoryApply<'_> {
         match result {
             Ok(applied) if self.request.is_json => terminal.json(&applied_json(applied)),
             Ok(applied) => {
-                terminal.line(&apply::summary(applied, self.request.is_destroy, terminal.out));
+                terminal.line(&apply::summary(
+                    applied,
+                    self.request.is_destroy,
+                    terminal.out,
+                ));
             }
             Err(_) => {}
         }

@@ -83,7 +83,11 @@ struct NamedOutput {
 impl Redirection for NamedOutput {
     fn write(&self, to_stdout: bool, text: &str) {
         let terminal = &self.console.terminal;
-        let paint = if to_stdout { terminal.out } else { terminal.err };
+        let paint = if to_stdout {
+            terminal.out
+        } else {
+            terminal.err
+        };
         let prefix = line_prefix(&self.root, paint);
         let lines = text.lines().filter(|line| !line.is_empty());
         let text = lines.map(|line| format!("{prefix}{line}\n")).collect();
@@ -119,9 +123,21 @@ impl RecordedOutput {
             return;
         }
 
-        let is_on_stdout = |printed: &Printed| matches!(printed, Printed::Text { to_stdout: true, .. });
+        let is_on_stdout = |printed: &Printed| {
+            matches!(
+                printed,
+                Printed::Text {
+                    to_stdout: true,
+                    ..
+                }
+            )
+        };
         let to_stdout = texts.iter().any(is_on_stdout);
-        let paint = if to_stdout { terminal.out } else { terminal.err };
+        let paint = if to_stdout {
+            terminal.out
+        } else {
+            terminal.err
+        };
         terminal.write(to_stdout, &format!("{}\n", title(root, paint)));
         for printed in texts {
             printed.write_to(terminal);

@@ -160,15 +160,17 @@ fn refuse_options(options: &[(&str, bool)]) -> Result<(), Failure> {
         return Ok(());
     };
     let error = pravo_diag::Diagnostic::error("arguments", format!("{name} needs a single root"));
-    Err(Failure::of(
-        error.with_help("choose the root with -C DIR, in place of the pattern"),
-    ))
+    Err(Failure::of(error.with_help(
+        "choose the root with -C DIR, in place of the pattern",
+    )))
 }
 
 /// The paths of `--policy`, which start at the command's directory and not at each root.
 fn policies(context: &CommandContext, planning: &Planning) -> Vec<PathBuf> {
     let policies = planning.policies.iter();
-    policies.map(|path| context.directory().join(path)).collect()
+    policies
+        .map(|path| context.directory().join(path))
+        .collect()
 }
 
 /// The loader from which the loaders of the roots are derived.
@@ -216,7 +218,9 @@ async fn initialise(context: &CommandContext, arguments: &Init) -> Outcome {
 fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
     let terminal = &context.terminal;
     let base = context.loader(&arguments.evaluation);
-    let repository = arguments.roots.find(context, &base, RepositoryTask::Change)?;
+    let repository = arguments
+        .roots
+        .find(context, &base, RepositoryTask::Change)?;
     let console = Console::new(terminal.clone());
 
     let results = repository.run_unordered(async |name, loader| {

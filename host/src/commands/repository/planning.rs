@@ -25,7 +25,10 @@ use crate::terminal::Terminal;
 pub(super) fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
     let options = plan_options(context, &arguments.planning)?;
     refuse_options(&[
-        ("--generate-config-out", arguments.generate_config_out.is_some()),
+        (
+            "--generate-config-out",
+            arguments.generate_config_out.is_some(),
+        ),
         ("--activity", arguments.activity),
     ])?;
     let base = base_loader(context, &arguments.planning);
@@ -153,7 +156,10 @@ impl Review {
             || !plan.document.drift.is_empty()
             || plan.never_read() > 0;
         if self.is_json {
-            recorder.json(&planning::document(checked, self.format.view.show_sensitive));
+            recorder.json(&planning::document(
+                checked,
+                self.format.view.show_sensitive,
+            ));
         } else if is_worth_showing {
             if root.status != RootStatus::Unchanged {
                 recorder.print(&roots::unknown_outputs_text(root));

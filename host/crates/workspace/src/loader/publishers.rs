@@ -139,7 +139,10 @@ fn real_path(path: &Path) -> String {
 impl RootOutputs {
     /// The values for `$roots`: those of `$publish`, or else the project's outputs.
     pub(crate) fn to_struct(&self) -> Option<Output> {
-        let project = self.project.as_ref().filter(|outputs| !outputs.0.is_empty());
+        let project = self
+            .project
+            .as_ref()
+            .filter(|outputs| !outputs.0.is_empty());
         let published = self.published.clone();
         published.or_else(|| project.map(StoredOutputs::to_struct))
     }

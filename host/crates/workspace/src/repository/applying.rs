@@ -18,7 +18,7 @@ use pravo_terraform::tree::is_source_name;
 
 use super::links::OutputSource;
 use super::schedule::{Turn, wait_for};
-use super::{Repository, ApplyObserver, RepositoryPlan, RootReview, RootStatus};
+use super::{ApplyObserver, Repository, RepositoryPlan, RootReview, RootStatus};
 use crate::run::plan::provenance;
 use crate::{CheckedPlan, Error, FollowUp, Operation, Reviewer, Workspace};
 
@@ -162,7 +162,9 @@ impl Repository {
     }
 
     pub(super) fn index_of(&self, name: &str) -> Option<usize> {
-        let found = self.roots.binary_search_by(|root| root.name.as_str().cmp(name));
+        let found = self
+            .roots
+            .binary_search_by(|root| root.name.as_str().cmp(name));
         found.ok()
     }
 }
@@ -313,7 +315,10 @@ impl Reviewer for RootApply<'_> {
     /// A plan that may be approved is shown together with its question, because other roots must
     /// not come between the two.
     fn show(&self, reason: FollowUp, plan: &CheckedPlan) {
-        *self.follow_up.lock().unwrap_or_else(PoisonError::into_inner) = Some(reason);
+        *self
+            .follow_up
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner) = Some(reason);
         if plan.is_refused() {
             let reason = Unreviewed::FollowUp(reason);
             self.observer
@@ -322,7 +327,10 @@ impl Reviewer for RootApply<'_> {
     }
 
     async fn approve(&self, plan: &CheckedPlan) -> bool {
-        let shown = *self.follow_up.lock().unwrap_or_else(PoisonError::into_inner);
+        let shown = *self
+            .follow_up
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
         match shown {
             Some(reason) => self.is_approved(&Unreviewed::FollowUp(reason), plan).await,
             None => false,

@@ -82,7 +82,9 @@ pub(super) fn find(
 }
 
 fn root_at(base: &Loader, directory: &Path) -> Result<RepositoryRoot, Error> {
-    let relative = directory.strip_prefix(base.directory()).unwrap_or(directory);
+    let relative = directory
+        .strip_prefix(base.directory())
+        .unwrap_or(directory);
     let named = base.for_root_at(relative)?;
 
     // A root has one name, however the pattern has spelled its path.
@@ -102,9 +104,10 @@ fn roots_below(
     parallelism: usize,
     left_out: &mut Vec<String>,
 ) -> Result<Vec<RepositoryRoot>, Error> {
-    let (units, directories): (Vec<_>, Vec<_>) = directories_with_code(&base.directory().join(top))?
-        .into_iter()
-        .partition(|directory| is_unit(directory));
+    let (units, directories): (Vec<_>, Vec<_>) =
+        directories_with_code(&base.directory().join(top))?
+            .into_iter()
+            .partition(|directory| is_unit(directory));
     for unit in &units {
         let name = root_at(base, unit)?.name;
         left_out.push(format!("{name} is left out, because Terragrunt runs it."));
@@ -181,7 +184,10 @@ impl Candidate {
                 (publishes || looks_like_root(parsed), parsed.sources())
             }
             // A root with an error must fail the command, and not vanish from it.
-            Err(error) => (has_tf_files || has_meta_field(&error.sources), &error.sources),
+            Err(error) => (
+                has_tf_files || has_meta_field(&error.sources),
+                &error.sources,
+            ),
         };
         let project = parsed.as_ref().ok().and_then(Root::project);
         let has_backend = project.is_some_and(|tree| tree.module.backend.is_some());

@@ -143,7 +143,10 @@ impl RootLinks {
 
         let cycle = path.into_iter().skip_while(|step| *step != root);
         let chain: Vec<&str> = cycle.chain([root]).map(|root| self.name(root)).collect();
-        let summary = format!("the roots read each other in a cycle: {}", chain.join(" -> "));
+        let summary = format!(
+            "the roots read each other in a cycle: {}",
+            chain.join(" -> ")
+        );
         Error::of(Diagnostic::error("roots.cycle", summary).with_help(
             "each root reads the outputs of the next one; move what they need from each other into \
              a root of its own, or run them one by one with -C",

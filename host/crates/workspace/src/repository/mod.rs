@@ -202,13 +202,17 @@ impl Repository {
     }
 
     fn names(&self, indexes: impl IntoIterator<Item = usize>) -> Vec<String> {
-        let roots = indexes.into_iter().filter_map(|index| self.roots.get(index));
+        let roots = indexes
+            .into_iter()
+            .filter_map(|index| self.roots.get(index));
         roots.map(|root| root.name.clone()).collect()
     }
 }
 
 impl RepositoryRoot {
-    fn new(name: String, loader: Loader) -> Self {
+    fn new(name: String, mut loader: Loader) -> Self {
+        // A collection for the whole command would keep the activity of every root in memory.
+        loader.refusals = None;
         Self {
             name,
             loader,

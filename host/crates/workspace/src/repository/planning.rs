@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::links::OutputSource;
 use super::schedule::{Turn, wait_for};
-use super::{Repository, PlanObserver, RepositoryRoot, RepositoryTask};
+use super::{PlanObserver, Repository, RepositoryRoot, RepositoryTask};
 use crate::loader::publishers::RootOutputs;
 use crate::run::plan::PlanUse;
 use crate::run::saved::EncodedPlan;

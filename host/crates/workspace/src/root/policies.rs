@@ -15,8 +15,8 @@ use pravo_modules::Installed;
 use pravo_secrets::classifier::{is_switch, may_be_secret};
 use pravo_specification::Root;
 use pravo_specification::load::Release;
-use pravo_specification::policy::CuePolicy;
 use pravo_specification::load::TagUsage;
+use pravo_specification::policy::CuePolicy;
 
 use super::UnlinkedRoot;
 use crate::base::values::marks_below;

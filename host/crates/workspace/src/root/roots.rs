@@ -110,7 +110,9 @@ impl OtherRoots {
         let mut roots = Self::default();
         for (name, settings) in &settings.roots {
             if let Some(planned) = loader.outputs_in_place_of_store(settings)? {
-                let values = planned.to_struct().ok_or_else(|| no_planned_outputs(name))?;
+                let values = planned
+                    .to_struct()
+                    .ok_or_else(|| no_planned_outputs(name))?;
                 roots.values.insert(name.clone(), values);
                 roots.are_planned = true;
                 continue;

@@ -287,3 +287,97 @@ fn values_beyond<'a>(
     let beyond = changes.iter().filter(move |change| !was_shown(change));
     beyond.map(|change| change.name.as_str())
 }
+
+#[cfg(test)]
+mod tests {
+    use pravo_model::plan::Reason;
+    use serde_json::{Value as Json, json};
+
+    use super::*;
+    use crate::records::untyped::from_json;
+
+    /// Converts JSON in which `"?"` stands for an unknown value.
+    fn value(json: &Json) -> Value {
+        match json {
+            Json::String(text) if text == "?" => Value::Unknown,
+            Json::Array(elements) => Value::List(elements.iter().map(value).collect()),
+            Json::Object(entries) => Value::object(
+                entries
+                    .iter()
+                    .map(|(name, one)| (name.as_str(), value(one))),
+            ),
+            other => from_json(other),
+        }
+    }
+
+    fn change(action: Action, before: Json, after: Json) -> ResourceChange {
+        ResourceChange {
+            address: "web".parse().unwrap(),
+            previous: None,
+            kind: Kind::Resource,
+            type_name: "server".to_owned(),
+            provider: "mock".to_owned(),
+            action,
+            reason: Reason::Configuration,
+            import: None,
+            deposed: None,
+            before: value(&before),
+            after: value(&after),
+            replace_paths: Vec::new(),
+            sensitive: Vec::new(),
+        }
+    }
+
+    fn covers(shown: &ResourceChange, actual: &ResourceChange) -> bool {
+        is_within(actual, shown, Precision::Complete)
+    }
+
+    #[test]
+    fn a_plan_may_do_less_than_was_shown_but_not_more() {
+        let shown = |action| change(action, json!({"a": 1}), json!({"a": "?"}));
+        let actual = |action| change(action, json!({"a": 1}), json!({"a": 2}));
+        let replace = Action::DeleteThenCreate;
+        assert!(covers(&shown(replace), &actual(replace)));
+        assert!(covers(&shown(replace), &actual(Action::Update)));
+        assert!(covers(&shown(replace), &actual(Action::Create)));
+        assert!(!covers(&shown(replace), &actual(Action::Delete)));
+        assert!(!covers(&shown(Action::CreateThenDelete), &actual(replace)));
+        assert!(!covers(&shown(Action::Update), &actual(replace)));
+        assert!(!covers(&shown(Action::Forget), &actual(Action::Delete)));
+    }
+
+    #[test]
+    fn an_update_does_not_revert_drift_that_came_after_the_review() {
+        let update = |before, after| change(Action::Update, before, after);
+        let shown = update(
+            json!({"tags": {"a": 1}, "used": 1}),
+            json!({"tags": {"a": 2}, "used": 1}),
+        );
+        let keeps_drift = update(
+            json!({"tags": {"a": 1}, "used": 5}),
+            json!({"tags": {"a": 2}, "used": 5}),
+        );
+        let removes_tag = update(json!({"tags": {"a": 1, "b": 1}}), json!({"tags": {"a": 2}}));
+        let other_value = update(json!({"tags": {"a": 1}}), json!({"tags": {"a": 3}}));
+        assert!(covers(&shown, &keeps_drift));
+        assert!(!covers(&shown, &removes_tag));
+        assert!(!covers(&shown, &other_value));
+    }
+
+    #[test]
+    fn the_elements_of_a_set_may_move_once_they_are_known() {
+        let create = |ids| change(Action::Create, Json::Null, json!({ "ids": ids }));
+        assert!(covers(
+            &create(json!(["?", "m"])),
+            &create(json!(["m", "z"]))
+        ));
+        assert!(!covers(
+            &create(json!(["?", "m"])),
+            &create(json!(["y", "z"]))
+        ));
+        assert!(!covers(
+            &create(json!(["a", "m"])),
+            &create(json!(["m", "a"]))
+        ));
+    }
+}

@@ -1,0 +1,90 @@
+//! Which roots a pattern matches, and which variables each of them gets.
+
+use pravo_tests::support::sandbox::Sandbox;
+
+use super::{NETWORK, final_statuses, remote_state, three_roots, write_cue};
+
+const RESOURCE: &str = r#"resource "terraform_data" "one" {}"#;
+
+#[test]
+fn modules_packages_and_terragrunts_units_are_not_roots() {
+    let repository = Sandbox::new();
+    repository.write("app/main.tf", r#"module "web" { source = "../web" }"#);
+    repository.write("web/main.tf", RESOURCE);
+    repository.write("modules/unused/main.tf", RESOURCE);
+    repository.write("_drafts/main.tf", RESOURCE);
+    repository.write("lib/lib.cue", "package lib\n#Port: int\n");
+    write_cue(&repository, "teams/network", &[], NETWORK);
+    repository.pravo("init ./... --approve").exits(0);
+    assert_eq!(
+        final_statuses(&repository, "plan ./...", 0),
+        "app:changes teams/network:changes"
+    );
+    assert_eq!(
+        final_statuses(&repository, "-C app plan ../teams/... --roots .", 0),
+        ".:changes ../teams/network:changes"
+    );
+
+    repository.write("teams/unit/main.tf", RESOURCE);
+    repository.write("teams/unit/terragrunt.hcl", "");
+    let plan = repository.pravo("plan teams/...").exits(0);
+    plan.says(&["teams/unit is left out, because Terragrunt runs it"]);
+    let none = repository.pravo("plan lib/...").exits(1);
+    none.says(&["lib/... matches no root"]);
+}
+
+#[test]
+fn a_cycle_is_shown_as_a_chain() {
+    let repository = three_roots();
+    write_cue(&repository, "network", &["web"], NETWORK);
+    write_cue(&repository, "web", &["shop"], "$publish: port: 80");
+    for command in ["init --approve", "plan", "apply", "drift", "destroy"] {
+        let refused = repository.pravo(&format!("{command} ./...")).exits(1);
+        refused.says(&["cycle: network -> web -> shop -> network"]);
+    }
+
+    let projects = Sandbox::new();
+    projects.write("a/main.tf", remote_state("b"));
+    projects.write("b/main.tf", remote_state("a"));
+    let refused = projects.pravo("plan ./...").exits(1);
+    refused.says(&["cycle: a -> b -> a"]);
+}
+
+#[test]
+fn two_roots_cannot_have_one_state() {
+    let repository = three_roots();
+    let copied = r#"$settings: state: redb: path: "../network/pravo.state""#;
+    write_cue(&repository, "dns", &[], copied);
+    let refused = repository.pravo("plan ./...").exits(1);
+    refused.says(&["the roots dns and network have the same state"]);
+}
+
+#[test]
+fn variables_go_to_the_roots_that_have_them() {
+    let repository = three_roots();
+    let dns = r#"zone: #Data & {input: *"none" | string @tag(domain)}
+$settings: policies: ["../policy.cue"]"#;
+    write_cue(&repository, "dns", &[], dns);
+    let policy = "package policy\nplan: _\n_frozen: *\"no\" | string @tag(frozen)\n\
+                  if _frozen == \"yes\" {freeze: error(\"nothing may change\")}\n";
+    repository.write("policy.cue", policy);
+    let project = "variable \"size\" {}\noutput \"size\" { value = var.size }\n";
+    repository.write("app/main.tf", project);
+    repository.pravo("init ./... --approve").exits(0);
+
+    let plan = "plan ./... -t domain=example.com -var size=large";
+    let planned = repository.pravo(plan).exits(0);
+    planned.prints(&["\"example.com\"", "\"large\""]);
+    for (option, error) in [
+        ("-t frozen=yes", "nothing may change"),
+        ("-t domian=x", "no field has @tag(domian)"),
+        (
+            "-var colour=red",
+            "no root has a Terraform variable for -var colour",
+        ),
+        ("--target zone", "--target needs a single root"),
+    ] {
+        let refused = repository.pravo(&format!("{plan} {option}")).exits(1);
+        refused.says(&[error]);
+    }
+}
