@@ -22,6 +22,7 @@ use crate::exit::{Done, Failure, Outcome};
 use crate::observer::{JsonObserver, LineObserver};
 use crate::render::document::{Phase, applied_json, write_diagnostics};
 use crate::render::plan::PlanFormat;
+use crate::render::recap::{PlannedRoot, recap_text};
 use crate::render::roots;
 use crate::terminal::Terminal;
 
@@ -141,12 +142,45 @@ impl RepositoryApply<'_> {
         let plan = repository.plan(&options, PlanKeeping::Apply, &review)?;
         review.print_plans(&plan);
         let must_ask = plan.may_change_something() && !request.auto_approve;
+        if must_ask {
+            self.repeat_deletions(&plan, &base)?;
+        }
         review.print_table(&plan);
 
         if context.interrupt.level() > 0 || must_ask && !self.confirm_all_roots().await {
             return Ok(None);
         }
         Ok(Some(repository.apply(&plan, self)?))
+    }
+
+    /// Lists the deletions and replacements again, because they may be far above the question.
+    fn repeat_deletions(&self, plan: &RepositoryPlan, base: &Loader) -> Result<(), Failure> {
+        let mut plans = BTreeMap::new();
+        for root in plan.roots.iter().filter(|root| root.summary.destroy > 0) {
+            if let Some(destructive) = plan.plan_of(root, base)? {
+                plans.insert(root.name.as_str(), destructive);
+            }
+        }
+
+        let mut destructive = Vec::new();
+        for (name, plan) in &plans {
+            let name = Some(*name);
+            destructive.push(PlannedRoot { name, plan });
+        }
+        if !destructive.is_empty() {
+            self.print_recap(&destructive);
+            self.context.terminal.introduce_question("\n");
+        }
+        Ok(())
+    }
+
+    fn print_recap(&self, roots: &[PlannedRoot<'_>]) {
+        // A question goes to stderr, which may be a terminal although stdout is not.
+        let terminal = &self.context.terminal;
+        let mut format = self.format;
+        format.view.paint = terminal.err;
+        format.columns = terminal.stderr_columns;
+        terminal.introduce_question(&recap_text(roots, format));
     }
 
     async fn confirm_all_roots(&self) -> bool {
@@ -225,11 +259,15 @@ impl ApplyObserver for RepositoryApply<'_> {
                 return false;
             }
             self.show(&self.context.terminal, root, reason, plan);
-            let question = roots::root_question(root);
-            self.request.auto_approve
-                || self
-                    .confirm(&question, "Only 'yes' will be accepted to approve.")
-                    .await
+            if self.request.auto_approve {
+                return true;
+            }
+
+            let name = Some(root);
+            let plan = plan.inner();
+            self.print_recap(&[PlannedRoot { name, plan }]);
+            let explanation = "Only 'yes' will be accepted to approve.";
+            self.confirm(&roots::root_question(root), explanation).await
         };
         self.console.exclusively(dialogue).await
     }
