@@ -135,7 +135,7 @@ pub(crate) enum Command {
     Drift(WithVariables<Drift>),
     /// Show a saved plan, or the state
     Show(WithVariables<Show>),
-    /// Print a field of the specification, evaluated against the state
+    /// Print the outputs, or any field of the specification
     Output(WithVariables<Output>),
     /// Evaluate expressions interactively against the state
     Console(WithVariables<Console>),

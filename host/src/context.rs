@@ -105,6 +105,13 @@ impl CommandContext {
         self.base.clone().with_parameters(parameters)
     }
 
+    /// Whether the command line sets any variable.
+    pub(crate) fn has_variables(&self, evaluation: &Evaluation) -> bool {
+        !self.variables.is_empty()
+            || !evaluation.tags.is_empty()
+            || !evaluation.tag_files.is_empty()
+    }
+
     pub(crate) fn open(&self, evaluation: &Evaluation) -> Result<Workspace, Failure> {
         Ok(self.loader(evaluation).open()?)
     }

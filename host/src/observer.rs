@@ -115,7 +115,8 @@ impl Observer for InterruptObserver {
     fn event(&self, _event: RunEvent) {}
 
     fn stopping(&self, running: &[Address]) {
-        self.terminal.note(&stopping_text(running));
+        self.terminal
+            .note(&stopping_text(running, self.terminal.wording));
     }
 
     fn cancelling(&self) {

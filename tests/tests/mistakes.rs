@@ -82,6 +82,7 @@ fn errors_show_a_way_out() {
             "import \"example.com/demo/net\"",
             "if it is your own package",
         ),
+        (r#"p: 1, a: p == 1 ? "x" : "y""#, "no operator ?:"),
         ("import \"json\"", "did you mean \"encoding/json\"?"),
     ] {
         plan(&sandbox, code).exits(1).says(&[advice]);
@@ -144,6 +145,10 @@ fn code_without_the_intended_effect_gets_a_warning() {
             r#"forget: ["a"], $state: s3: bucket: "b""#,
             "does not select the state",
         ),
+        ("a: PET, publish: name: a.id", "\"$publish\"?"),
+        ("a: PET, $output: name: a.id", "\"$publish\"?"),
+        ("a: PET, $outputs: name: a.id", "\"$publish\"?"),
+        ("a: PET, $publsh: name: a.id", "\"$publish\"?"),
         (r#"forget: ["a"]"#, "\"$forget\"?"),
         (
             "c: enabled: true, if c.enabeld != _|_ {a: PET}",
@@ -175,6 +180,8 @@ fn similar_code_that_is_correct_gets_no_warning() {
         a?: PET
         a: prefix: settings.state
         #S: b?: PET
+        publish: topic: PET
+        outputs: name: a.id
         list: [for name in [1, 2] {name: 1}]
         for key, group in {x: 1} {group: (key): PET}
         c: {ipv4: true, ipv6?: bool}
@@ -275,5 +282,100 @@ $random: random.#Provider
             .pravo("plan")
             .exits(status)
             .says(&[r#"write $from: "net.random_pet.name.web""#]);
+    }
+}
+
+#[test]
+fn conflicting_defaults_are_both_shown() {
+    let sandbox = Sandbox::initialised(PROVIDERS);
+    for usage in [
+        "a: PET & {length: v.n}",
+        "a: PET & {length: v.n + 1}",
+        r#"a: PET & {prefix: "x\(v.n)"}"#,
+        "a: PET & {length: [1, 2, 3][v.n]}",
+        "if v.n > 1 {a: PET}",
+        "$publish: n: v.n",
+        "#P: PET & {length: #D.n}, a: #P & {length: w}",
+    ] {
+        let code = format!("#D: n: *1 | int\nv: #D & {{n: *2 | int}}\nw: *2 | int\n{usage}");
+        plan(&sandbox, &code).exits(1).says(&[
+            "its defaults conflict",
+            "^ one default",
+            "^ another default",
+            "*1 | int",
+            "*2 | int",
+        ]);
+    }
+
+    // Equal defaults do not conflict, even if a constraint rules them out.
+    let ran = plan(
+        &sandbox,
+        "n: *1 | int, n: *1 | int, n: >1, a: PET & {length: n}",
+    )
+    .exits(1);
+    assert!(!ran.stderr.contains("defaults conflict"), "{}", ran.stderr);
+}
+
+#[test]
+fn an_address_can_be_pasted_into_a_shell() {
+    let sandbox = Sandbox::initialised(PROVIDERS);
+    let code = r#"teams: {"data-eng": logs: PET, "2024": [PET], "a-b": PET, "example.com": PET}"#;
+    plan(&sandbox, code).exits(0);
+    sandbox.pravo("apply --auto-approve").exits(0);
+
+    for address in [
+        r#"teams."data-eng".logs"#,
+        r#"teams."2024"[0]"#,
+        r#"teams."a-b""#,
+    ] {
+        let pasted = address.replace('"', "");
+        sandbox
+            .pravo(&format!("plan --replace {pasted}"))
+            .exits(0)
+            .prints(&[address, "1 to destroy"]);
+        sandbox.pravo(&format!("state show {pasted}")).exits(0);
+        sandbox.pravo(&format!("output {pasted}.id")).exits(0);
+    }
+
+    // Without its quotes, this is the address of something else.
+    sandbox
+        .pravo("plan --target teams.example.com")
+        .exits(1)
+        .says(&[r#"did you mean 'teams."example.com"'?"#]);
+    sandbox
+        .pravo("plan --target teams..a-b")
+        .says(&["is not an address"]);
+}
+
+#[test]
+fn the_documentation_of_a_type_is_found_by_its_name() {
+    let sandbox = Sandbox::initialised(PROVIDERS);
+    let docs = |arguments: &str| sandbox.pravo(&format!("provider docs {arguments}"));
+    let page = docs("hashicorp/random random_pet").exits(0).stdout;
+    for arguments in ["random_pet", "random random_pet"] {
+        assert_eq!(docs(arguments).exits(0).stdout, page);
+    }
+    assert_eq!(
+        docs("random").exits(0).stdout,
+        docs("hashicorp/random").stdout
+    );
+    docs("null_resource").exits(0).prints(&["triggers"]);
+
+    for arguments in ["random_p", "random _p", "hashicorp/random _p"] {
+        docs(arguments)
+            .exits(0)
+            .prints(&["  random_password\n", "  random_pet\n"]);
+    }
+    docs("sensitive")
+        .exits(0)
+        .prints(&["  local_sensitive_file\n"]);
+
+    docs("random_pett")
+        .exits(1)
+        .says(&["did you mean random_pet?"]);
+    for arguments in ["aws_iam_role", "aws aws_iam_role"] {
+        docs(arguments)
+            .exits(1)
+            .says(&["no provider or type named aws", "run pravo init"]);
     }
 }

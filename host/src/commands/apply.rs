@@ -23,7 +23,7 @@ use crate::exit::{Done, Failure, Outcome};
 use crate::observer::{JsonObserver, LineObserver};
 use crate::render::document::{Phase, applied_json, write_diagnostics};
 use crate::render::paint::{Color, Paint};
-use crate::render::plan::PlanFormat;
+use crate::render::plan::{PlanFormat, Wording};
 use crate::render::recap::{PlannedRoot, recap_text};
 use crate::render::text::some_of;
 use crate::render::value::members_text;
@@ -431,8 +431,8 @@ pub(super) async fn confirm_plans(
     let (question, explanation) = if roots.iter().all(|root| root.plan.is_destroy()) {
         (
             "Do you really want to destroy all of these resources?",
-            "pravo will destroy what is shown above. There is no undo.\nOnly 'yes' will be \
-             accepted to confirm.",
+            "pravo will destroy what is shown above. Its data cannot be restored.\nOnly 'yes' will \
+             be accepted to confirm.",
         )
     } else {
         (
@@ -514,7 +514,12 @@ fn report_result(
         terminal.json(&applied_json(applied));
     } else {
         terminal.report(&applied.errors, &applied.sources);
-        terminal.line(&summary(applied, is_destroy, terminal.out));
+        terminal.line(&summary(
+            applied,
+            is_destroy,
+            terminal.out,
+            terminal.wording,
+        ));
     }
     Ok(if applied.is_complete() {
         Done::Success
@@ -524,7 +529,7 @@ fn report_result(
 }
 
 /// The summary at the end of an apply.
-pub(super) fn summary(applied: &Applied, destroy: bool, paint: Paint) -> String {
+pub(super) fn summary(applied: &Applied, destroy: bool, paint: Paint, wording: Wording) -> String {
     let counts = &applied.transaction;
     let id = counts.id;
     let word = if destroy { "Destroy" } else { "Apply" };
@@ -561,6 +566,7 @@ pub(super) fn summary(applied: &Applied, destroy: bool, paint: Paint) -> String 
     // Each list is put in front, so the failed addresses end up first.
     for (word, addresses) in [("skipped", &applied.skipped), ("failed", &applied.failed)] {
         if !addresses.is_empty() {
+            let addresses = addresses.iter().map(|address| wording.address(address));
             line = format!("{word}: {}\n{line}", some_of(addresses, 20));
         }
     }
@@ -589,7 +595,7 @@ mod tests {
             ..TransactionRecord::default()
         };
         assert_eq!(
-            summary(&applied(some.clone()), false, plain),
+            summary(&applied(some.clone()), false, plain, Wording::default()),
             "Apply complete! Resources: 1 added, 2 changed, 3 destroyed. [txn 7]"
         );
         let imported = TransactionRecord {
@@ -597,7 +603,7 @@ mod tests {
             ..TransactionRecord::default()
         };
         assert_eq!(
-            summary(&applied(imported), false, plain),
+            summary(&applied(imported), false, plain, Wording::default()),
             "Apply complete! Resources: 1 imported, 0 added, 0 changed, 0 destroyed. [txn 7]"
         );
         let gone = TransactionRecord {
@@ -605,7 +611,7 @@ mod tests {
             ..TransactionRecord::default()
         };
         assert_eq!(
-            summary(&applied(gone), true, plain),
+            summary(&applied(gone), true, plain, Wording::default()),
             "Destroy complete! Resources: 3 destroyed. [txn 7]"
         );
     }
@@ -620,7 +626,7 @@ mod tests {
         failed.skipped = vec!["b".parse().unwrap(), "c".parse().unwrap()];
         failed.errors = vec![Diagnostic::error("x", "y")];
         assert_eq!(
-            summary(&failed, false, Paint::plain()),
+            summary(&failed, false, Paint::plain(), Wording::default()),
             "failed: a\nskipped: b, c\nApply incomplete! Resources: 1 added, 0 changed, 0 \
              destroyed; 1 failed, 2 skipped. [txn 7]"
         );

@@ -111,12 +111,35 @@ async fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
                 .as_ref()
                 .map(|transaction| transaction.id),
         ));
+
+        // In Terraform mode, this command is one step of `-refresh-only`.
+        let is_terraform_mode = terminal.wording.addresses.is_some();
+        if !report.drift.is_empty() && !is_terraform_mode {
+            terminal.note(&next_steps(context, arguments));
+        }
     }
     Ok(if report.drift.is_empty() {
         Done::Success
     } else {
         Done::Difference
     })
+}
+
+/// Says how to repair or to accept the drift that was found.
+fn next_steps(context: &CommandContext, arguments: &Drift) -> String {
+    let mut text = String::from(if arguments.accept {
+        "\nTo see whether your code would change the objects back, run: pravo plan"
+    } else {
+        "\nTo change the objects back to what your code says, run: pravo apply -refresh=all\n\
+         To keep the changes, make your code match them, and run: pravo drift --accept"
+    });
+
+    // Without the same variables, those commands could act on another state. The values are not
+    // repeated, because they may be secret.
+    if context.has_variables(&arguments.evaluation) {
+        text.push_str("\nPass the same variables as to this command.");
+    }
+    text
 }
 
 /// The last line of the text output. `accepted` is the transaction that has recorded the drift.

@@ -1,10 +1,11 @@
 //! `pravo output`
 
 use clap::Args;
+use pravo_engine::PUBLISH;
 use pravo_model::Value;
 use pravo_model::specification::Output as Field;
 use pravo_workspace::values::require_known;
-use pravo_workspace::{Error, Loader};
+use pravo_workspace::{Error, Loader, addresses};
 
 use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
@@ -17,10 +18,10 @@ use crate::render::value::{members_text, value_text};
 #[derive(Clone, Debug, Args)]
 #[command(
     after_help = "Examples:\n  pravo output\n  pravo output --raw pet.id\n  pravo output --json \
-                  pages"
+                  pages\n  pravo output --all"
 )]
 pub struct Output {
-    /// The CUE path of the field to print, or the name of an output; defaults to all fields
+    /// The name of an output, or the CUE path of any field; defaults to all outputs
     #[arg(value_name = "PATH")]
     pub path: Option<String>,
     /// Options of the evaluation.
@@ -29,7 +30,10 @@ pub struct Output {
     /// Print a string, number or boolean without quotes, even if it is sensitive
     #[arg(long, conflicts_with = "json", requires = "path")]
     pub raw: bool,
-    /// Print JSON
+    /// Print all fields, and not only the outputs
+    #[arg(long, conflicts_with = "path")]
+    pub all: bool,
+    /// Print JSON; without a path, that includes all fields
     #[arg(long)]
     pub json: bool,
     /// Show sensitive values
@@ -41,13 +45,17 @@ pub struct Output {
 /// Otherwise the specification is evaluated, and if that fails, a published value may stand in.
 pub(super) async fn run(context: &CommandContext, arguments: &Output) -> Outcome {
     let loader = context.loader(&arguments.evaluation);
-    let path = arguments.path.as_deref();
+    let path = arguments.path.as_deref().map(with_quotes);
+    let path = path.as_deref();
+    let lists_fields = path.is_none() && (arguments.all || arguments.json);
+
     let (field, is_project) = match loader.stored_output(path)? {
         Some(stored) => (stored, true),
-        None => match evaluate(&loader, path).await {
+        None => match evaluate(&loader, path, lists_fields).await {
             Ok(evaluated) => evaluated,
+            Err(error) if lists_fields => return Err(error.into()),
             Err(error) => {
-                let published = path.and_then(|path| loader.published_output(path, &error));
+                let published = loader.published_output(path.unwrap_or(PUBLISH), &error);
                 (published.ok_or(error)?, false)
             }
         },
@@ -72,7 +80,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Output) -> Outcome
         if is_project && !field.sensitive.is_empty() && !arguments.show_sensitive {
             terminal.note("Note: sensitive values are hidden; --show-sensitive shows them.");
         }
-    } else if path.is_none() {
+    } else if path.is_none() && field.value.as_map().is_some() {
         terminal.print(&members_text(&field.value, &hidden, terminal.out));
     } else {
         terminal.print(&value_text(&field.value, &hidden, terminal.out));
@@ -80,13 +88,24 @@ pub(super) async fn run(context: &CommandContext, arguments: &Output) -> Outcome
     Ok(Done::Success)
 }
 
+/// Restores the quotes that a shell has removed from a path. Any other text is returned as it is.
+fn with_quotes(path: &str) -> String {
+    addresses::parse_path(path).map_or_else(|_| path.to_owned(), |address| address.to_string())
+}
+
 /// The value, and whether the root is a Terraform project.
-async fn evaluate(loader: &Loader, path: Option<&str>) -> Result<(Field, bool), Error> {
+async fn evaluate(
+    loader: &Loader,
+    path: Option<&str>,
+    lists_fields: bool,
+) -> Result<(Field, bool), Error> {
     let workspace = loader.open()?;
-    Ok((
-        workspace.output(path).await?,
-        workspace.root().project().is_some(),
-    ))
+    let value = match path {
+        Some(_) => workspace.output(path).await?,
+        None if lists_fields => workspace.fields_and_outputs().await?,
+        None => workspace.outputs().await?,
+    };
+    Ok((value, workspace.root().project().is_some()))
 }
 
 /// Formats a scalar without quotes. Sensitive values are shown, because the user has asked for

@@ -7,6 +7,7 @@ use pravo_engine::{Observer, RunEvent};
 use pravo_model::Address;
 
 use crate::render::paint::Color;
+use crate::render::plan::Wording;
 use crate::render::run::{CANCELLING, stopping_text};
 use crate::render::text::plain_line;
 use crate::terminal::Terminal;
@@ -55,7 +56,10 @@ impl LiveLine {
         let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
         change(&mut progress);
         if self.terminal.is_live() {
-            let text = truncate_to_columns(&plain_line(&progress.text()), self.terminal.columns());
+            let text = truncate_to_columns(
+                &plain_line(&progress.text(self.terminal.wording)),
+                self.terminal.columns(),
+            );
             self.terminal
                 .live(&self.terminal.err.paint(Color::Dim, &text));
         }
@@ -92,7 +96,8 @@ impl Observer for LiveLine {
     }
 
     fn stopping(&self, running: &[Address]) {
-        self.terminal.note(&stopping_text(running));
+        self.terminal
+            .note(&stopping_text(running, self.terminal.wording));
     }
 
     fn cancelling(&self) {
@@ -101,8 +106,8 @@ impl Observer for LiveLine {
 }
 
 impl RunProgress {
-    fn text(&self) -> String {
-        let parts = [self.title.clone(), self.count(), self.activity()];
+    fn text(&self, wording: Wording) -> String {
+        let parts = [self.title.clone(), self.count(), self.activity(wording)];
         parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
     }
 
@@ -116,13 +121,14 @@ impl RunProgress {
         }
     }
 
-    fn activity(&self) -> Option<String> {
+    fn activity(&self, wording: Wording) -> Option<String> {
         let (address, message) = self.running.first_key_value()?;
         let more = match self.running.len() {
             1 => String::new(),
             count => format!(" and {} more", count - 1),
         };
         let colon = if message.is_empty() { "" } else { ": " };
+        let address = wording.address(address);
         Some(format!("running {address}{more}{colon}{message}"))
     }
 }

@@ -104,6 +104,14 @@ impl Wording {
         }
     }
 
+    /// An address as it is shown.
+    pub(crate) fn address(self, address: &Address) -> String {
+        match self.addresses.and_then(|known| known.of(address)) {
+            Some(path) => path.to_string(),
+            None => address.to_string(),
+        }
+    }
+
     /// Respells the address that a line of progress starts with.
     pub(crate) fn progress(self, line: &str) -> String {
         match self.addresses.zip(line.split_once(": ")) {

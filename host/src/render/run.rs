@@ -6,6 +6,7 @@ use std::time::Duration;
 use pravo_engine::{InvocationEvent, Operation, RunEvent};
 use pravo_model::Address;
 
+use super::plan::Wording;
 use super::text::{plain_line, some_of};
 
 /// The most operations that the message about an interrupt names.
@@ -72,7 +73,7 @@ pub fn run_line(event: &RunEvent) -> Option<RunLine> {
                 id_suffix(id)
             )))
         }
-        RunEvent::Stopping => Some(RunLine::Looked(stopping_text(&[]))),
+        RunEvent::Stopping => Some(RunLine::Looked(stopping_text(&[], Wording::default()))),
         RunEvent::Reading { .. }
         | RunEvent::Progress { .. }
         | RunEvent::Failed { .. }
@@ -82,10 +83,11 @@ pub fn run_line(event: &RunEvent) -> Option<RunLine> {
 }
 
 /// The message about a first interrupt, with the addresses of the operations in progress.
-pub(crate) fn stopping_text(running: &[Address]) -> String {
+pub(crate) fn stopping_text(running: &[Address], wording: Wording) -> String {
     if running.is_empty() {
         return "\nInterrupted: starting no new operations.\n".to_owned();
     }
+    let running = running.iter().map(|address| wording.address(address));
     format!(
         "\nInterrupted: starting no new operations, and waiting for these to finish: {}\n\
          Interrupt again to cancel them, which can leave objects half created.\n",

@@ -84,6 +84,7 @@ pub(crate) fn suggest(startup: &Startup, matches: &ArgMatches, mut failure: Fail
             .ok()
             .and_then(|loader| loader.suggest_address(&given(matches)))
     {
+        let near = addresses::for_shell(&near);
         error.help = format!("did you mean {near}?\n{}", error.help);
     }
     failure

@@ -34,3 +34,24 @@ fn drift_and_the_plan_report_the_same_changes() {
         ["edited"]
     );
 }
+
+#[test]
+fn drift_names_a_command_that_repairs_it() {
+    let root = Root::new(r#"note: #File & {filename: "note.txt", content: "hello"}"#);
+    root.run(APPLY);
+    root.0.write("note.txt", "edited");
+
+    let advice = root
+        .0
+        .pravo("drift")
+        .exits(2)
+        .says(&["pravo drift --accept"])
+        .stderr;
+    let (_, repair) = advice
+        .lines()
+        .find_map(|line| line.split_once("run: pravo "))
+        .unwrap();
+    root.run(&format!("{repair} --auto-approve"));
+    assert_eq!(root.0.read("note.txt").unwrap(), "hello");
+    assert!(!root.0.pravo("drift").exits(0).stderr.contains("run:"));
+}

@@ -266,3 +266,27 @@ fn sharing_says_that_a_formerly_synced_state_is_already_in_the_backend() {
     checkout.0.pravo("state retire-tfstate").exits(0);
     checkout.ok(IS_CURRENT);
 }
+
+#[test]
+fn a_failed_apply_lists_terraforms_addresses() {
+    let checkout = Checkout::with(
+        r#"
+        resource "local_file" "note" {
+          for_each = toset(["a"])
+          filename = "main.tf/${each.key}"
+          content  = "x"
+        }
+        resource "terraform_data" "next" {
+          for_each = toset(["b"])
+          input    = local_file.note["a"].id
+        }
+        "#,
+    );
+    checkout
+        .shell("PRAVO_INIT_APPROVE=true bin/terraform init")
+        .exits(0);
+    checkout.linked(APPLY).exits(1).prints(&[
+        "failed: local_file.note[\"a\"]\n",
+        "skipped: terraform_data.next[\"b\"]\n",
+    ]);
+}

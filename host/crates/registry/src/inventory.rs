@@ -113,6 +113,13 @@ impl Inventory {
         LockFile::read_file(&self.lock_path)
     }
 
+    /// The providers in the lock file, which are none if there is no such file.
+    #[doc(hidden)]
+    pub fn locked_packages(&self) -> Result<Vec<Package>, Error> {
+        let lock = self.read_lock()?;
+        Ok(lock.iter().flat_map(LockFile::packages).cloned().collect())
+    }
+
     /// The directory of inputs that is proposed for a binary: the Git repository of the root, or
     /// the root if there is none. A repository that includes the home directory is not a project.
     #[doc(hidden)]

@@ -1,5 +1,7 @@
 //! `pravo provider docs`
 
+mod search;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,28 +12,85 @@ use pravo_model::schema::{Attribute, Block, Nesting, ProviderSchema};
 use pravo_model::specification::Kind;
 use pravo_model::{Name, PathStep, Type, Value};
 
+use self::search::{DocsSearch, unknown_name};
 use super::inspect;
 use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
 use crate::render::schema::{Markup, SchemaPage, offers};
+use crate::render::text::plain_line;
 
 /// How long the provider may take to report which arguments force a replacement.
 const PROBE_TIME: Duration = Duration::from_secs(20);
 
 /// Prints the documentation of a provider: an overview, or the type or nested block that `topic`
-/// names.
+/// names. `name` may also be a type, whose provider is then searched for.
 pub(super) async fn run(
     context: &CommandContext,
     name: &str,
     topic: Option<&str>,
     markup: Markup,
 ) -> Outcome {
+    let search = DocsSearch::new(context, name, topic)?;
+    let mut searched = Vec::new();
+    for provider in &search.providers {
+        let opened = open(context, provider).await?;
+        let text = page_text(&opened, search.topic, markup).await;
+        if !text.is_empty() {
+            context.terminal.print(&text);
+            return Ok(Done::Success);
+        }
+        searched.push(opened);
+    }
+
+    let topic = search.topic.unwrap_or_default();
+    let matches: Vec<String> = searched
+        .iter()
+        .filter_map(|opened| matches_text(opened, topic))
+        .collect();
+    if !matches.is_empty() {
+        context.terminal.print(&matches.join("\n"));
+        return Ok(Done::Success);
+    }
+
+    // Only a provider that the user has named, or that the type's prefix names, is to blame.
+    match searched.as_slice() {
+        [opened] if search.is_provider_certain => {
+            Err(unknown_topic(&opened.title, &opened.schema, topic))
+        }
+        _ => Err(unknown_name(name)),
+    }
+}
+
+/// Lists the types and functions whose names contain `part`. `None` if there are none.
+fn matches_text(opened: &OpenedProvider, part: &str) -> Option<String> {
+    let lower_case = part.to_lowercase();
+    let mut text = String::new();
+    for (kind, mut names) in offers(&opened.schema) {
+        names.retain(|name| name.to_lowercase().contains(&lower_case));
+        if !names.is_empty() {
+            text.push_str(&format!("\n{kind}:\n"));
+            text.extend(names.iter().map(|name| format!("  {}\n", plain_line(name))));
+        }
+    }
+    if text.is_empty() {
+        return None;
+    }
+
+    let title = &opened.title;
+    Some(format!(
+        "These names in {title} contain {part:?}.\n{text}\nTo see one of them, run: pravo provider \
+         docs {title} NAME\n"
+    ))
+}
+
+/// The page about `topic`, or about the whole provider. It is empty if there is no such topic.
+async fn page_text(opened: &OpenedProvider, topic: Option<&str>, markup: Markup) -> String {
     let OpenedProvider {
         title,
         schema,
         provider,
-    } = open(context, name).await?;
-    let mut page = SchemaPage::new(&schema, markup);
+    } = opened;
+    let mut page = SchemaPage::new(schema, markup);
     let steps: Option<Vec<&str>> = topic.map(|topic| topic.split('.').collect());
     match steps.as_deref() {
         Some([type_name, path @ ..]) => {
@@ -39,19 +98,14 @@ pub(super) async fn run(
                 && path.is_empty()
             {
                 page.replacing =
-                    probe_replacing_arguments(&*provider, type_name, &resource.block).await;
+                    probe_replacing_arguments(&**provider, type_name, &resource.block).await;
             }
             page.topic(type_name, path);
         }
-        _ if markup == Markup::Markdown => page.reference(&title),
-        _ => page.overview(&title),
+        _ if markup == Markup::Markdown => page.reference(title),
+        _ => page.overview(title),
     }
-    let text = page.finish();
-    if text.is_empty() {
-        return Err(unknown_topic(&title, &schema, topic.unwrap_or_default()));
-    }
-    context.terminal.print(&text);
-    Ok(Done::Success)
+    page.finish()
 }
 
 /// A provider whose documentation is shown.

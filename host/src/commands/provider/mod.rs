@@ -116,13 +116,15 @@ pub enum Provider {
     /// Show a provider's types, or the attributes of one type
     #[command(
         after_help = "Examples:\n  pravo provider docs hashicorp/aws\n  pravo provider docs \
-                      hashicorp/aws aws_sqs_queue"
+                      aws_sqs_queue\n  pravo provider docs aws queue"
     )]
     Docs {
-        /// A provider package, a .wasm file, or an oci:// address
+        /// A provider's name or package, a .wasm file, or an oci:// address; or only a type, which
+        /// is looked up in the root's providers
         #[arg(value_name = "PACKAGE")]
         provider: String,
-        /// A type, a function, TYPE.BLOCK for a nested block, or `provider` for the configuration
+        /// A type, a function, TYPE.BLOCK for a nested block, or `provider` for the configuration;
+        /// a part of a name lists the matches
         #[arg(value_name = "TYPE")]
         topic: Option<String>,
         /// Print Markdown; without a type, the reference for all of them

@@ -292,6 +292,7 @@ impl ApplyObserver for RepositoryApply<'_> {
                     applied,
                     self.request.is_destroy,
                     terminal.out,
+                    terminal.wording,
                 ));
             }
             Err(_) => {}

@@ -86,7 +86,7 @@ fn a_root_without_terraform_has_only_cue_paths() {
     Sandbox::with("package demo")
         .pravo("state rm module.my-web")
         .exits(1)
-        .says(&["is not an address"]);
+        .says(&["there is no record of module.\"my-web\""]);
 }
 
 #[test]

@@ -6,6 +6,9 @@ use super::Parser;
 use crate::LanguageVersion;
 
 const SPLAT: &str = "to collect a field from all elements, write `[for x in xs {x.id}]`";
+const CONDITIONAL: &str = "there is no operator ?: in CUE; write `[if x {1}, 2][0]`";
+const QUOTE_LABEL: &str =
+    "a label with characters other than letters, digits, _ and $ must be quoted";
 
 impl Parser<'_> {
     /// A hint for the unexpected current token, if it matches a known mistake.
@@ -39,6 +42,14 @@ impl Parser<'_> {
             }
             (T::RightBracket, _) if before.ends_with("[*") => SPLAT,
             (T::Star, _) if before.ends_with('.') => SPLAT,
+            (T::Option, _) if before.ends_with('?') || rest.starts_with("??") => {
+                "write a default as `*1 | int`, and test whether a field exists with `a != _|_`"
+            }
+            (T::Option, _) if rest.starts_with("?:") => QUOTE_LABEL,
+            (T::Option, _) if !rest.starts_with("?.") => CONDITIONAL,
+            // `x?` is an expression of its own, so the parser may only fail after the `?`.
+            _ if before.ends_with('?') => CONDITIONAL,
+            (T::Colon, _) if follows_question_mark(before) => CONDITIONAL,
             (T::LeftBrace, _) if !before.ends_with('}') => {
                 "write a block as a field with a struct, `name: {…}`, and combine a definition and \
                  fields with &, `#Name & {…}`"
@@ -46,13 +57,8 @@ impl Parser<'_> {
             (T::Semicolon, _) => {
                 "CUE has no semicolons: end a declaration with a line break or a comma"
             }
-            (T::Option, _) if before.ends_with('?') => {
-                "write a default as `*1 | int`, and test whether a field exists with `a != _|_`"
-            }
             (T::Bind, _) => "write a field as `name: value`, and a default as `*1 | int`",
-            (T::Colon, _) => {
-                "a label with characters other than letters, digits, _ and $ must be quoted"
-            }
+            (T::Colon, _) => QUOTE_LABEL,
             (T::String | T::Interpolation, _) if is_glued => {
                 "escape a quotation mark inside a string with a backslash: \\' or \\\""
             }
@@ -69,9 +75,6 @@ impl Parser<'_> {
                  {a: 1}}`"
             }
             (_, "not") => "the operator is !",
-            _ if before.ends_with('?') => {
-                "there is no operator ?: in CUE; write `[if x {1}, 2][0]`"
-            }
             _ => return None,
         })
     }
@@ -152,6 +155,12 @@ fn is_in_for(before: &str) -> bool {
         .is_some_and(|clause| clause.trim_start().starts_with("for "))
 }
 
+/// Whether the last line of `before` has a `?` that stands between spaces, as in `a ? b`.
+fn follows_question_mark(before: &str) -> bool {
+    let line = before.rsplit('\n').next().unwrap_or_default();
+    line.contains(" ? ")
+}
+
 /// A hint with the equivalent of an HCL block type.
 fn hcl_block(keyword: &str) -> Option<&'static str> {
     Some(match keyword {
@@ -168,9 +177,10 @@ fn hcl_block(keyword: &str) -> Option<&'static str> {
         "variable" => {
             "this is HCL; in pravo, a variable is a field with @tag: `name: string @tag(name)`"
         }
-        "output" | "locals" => {
-            "this is HCL; in pravo, outputs and local values are plain fields: `name: value`"
+        "output" => {
+            "this is HCL; in pravo, an output is a field in $publish: `$publish: name: value`"
         }
+        "locals" => "this is HCL; in pravo, local values are plain fields: `name: value`",
         "module" => "this is HCL; in pravo, a module is a definition: `name: #Module & {…}`",
         _ => return None,
     })

@@ -11,6 +11,7 @@ use crate::graph::{
 use crate::hosting::{Tracer, attributes, owners};
 use crate::intern::Label;
 use crate::program::{ExprId, Operands, Presence};
+use crate::rules::conflicting_defaults::why_not_concrete;
 use crate::rules::{errors, unknowns};
 use crate::{Kinds, Node, Value};
 
@@ -135,7 +136,7 @@ impl Evaluator {
                             return Ok(Err(Operand::Bottom(self.bottom_at(
                                 ErrorCode::Incomplete,
                                 at,
-                                Reason::NotConcrete(kinds),
+                                why_not_concrete(&self.graph, node, kinds),
                                 operand,
                             ))));
                         }

@@ -15,6 +15,7 @@ use crate::program::{
     ComprehensionId, Declared, Element, Expr, ExprId, ListId, LoweredClause, Presence, Slot,
     StructId,
 };
+use crate::rules::conflicting_defaults::why_not_concrete;
 use crate::rules::{completion, cycles, embedding, errors};
 use crate::{Kinds, Node};
 
@@ -99,7 +100,7 @@ impl Evaluator {
                         return Ok(Some(Operand::Bottom(self.bottom_at(
                             code,
                             node,
-                            Reason::NotConcrete(kinds),
+                            why_not_concrete(&self.graph, other, kinds),
                             condition,
                         ))));
                     }
@@ -504,7 +505,7 @@ impl Evaluator {
                 self.fail_at(
                     ErrorCode::Incomplete,
                     node,
-                    Reason::NotConcrete(kinds),
+                    why_not_concrete(&self.graph, other, kinds),
                     label,
                 );
                 return Ok(());

@@ -12,6 +12,7 @@ use crate::graph::{
 };
 use crate::intern::Label;
 use crate::program::{Expr, ExprId, Operands};
+use crate::rules::conflicting_defaults::why_not_concrete;
 use crate::rules::{errors, unknowns};
 use crate::schedule::pending;
 use crate::{Kinds, Node};
@@ -164,7 +165,8 @@ impl Evaluator {
     /// The incomplete error for an operand `expr` whose node is not concrete.
     pub(super) fn not_concrete(&mut self, node: Node, expr: ExprId, at: Node) -> Operand {
         let kinds = self.graph.node(node).kinds;
-        Operand::Bottom(self.bottom_at(ErrorCode::Incomplete, at, Reason::NotConcrete(kinds), expr))
+        let reason = why_not_concrete(&self.graph, node, kinds);
+        Operand::Bottom(self.bottom_at(ErrorCode::Incomplete, at, reason, expr))
     }
 
     /// Evaluates an interpolation to a string, or to bytes if `bytes` is set.

@@ -9,6 +9,7 @@ use crate::graph::{
 use crate::hosting::attributes;
 use crate::intern::Label;
 use crate::program::{Expr, ExprId, Imported, LetId, PackageId, Presence};
+use crate::rules::conflicting_defaults::why_not_concrete;
 use crate::rules::{cycles, errors, unknowns};
 use crate::schedule::pending;
 use crate::{Kinds, Node};
@@ -162,7 +163,7 @@ impl Evaluator {
                 return Ok(Target::Bottom(self.bottom_at(
                     code,
                     at,
-                    Reason::NotConcrete(kinds),
+                    why_not_concrete(&self.graph, node, kinds),
                     expr,
                 )));
             }

@@ -55,6 +55,8 @@ pub(crate) enum Reason {
     MayChange(Label, Node),
     RequiredMissing(Label),
     NotConcrete(Kinds),
+    /// A value is not concrete because its defaults, which are at these places, differ.
+    ConflictingDefaults(Kinds, Vec<Span>),
     Cycle,
     Structural,
     OutOfBound(Scalar, Operator, Scalar),

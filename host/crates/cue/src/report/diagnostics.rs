@@ -1,6 +1,6 @@
 //! Turns errors into diagnostics, with advice.
 
-use pravo_diag::{Diagnostic, codes};
+use pravo_diag::{Diagnostic, Span, codes};
 
 use super::blame;
 use super::reporter::ErrorReporter;
@@ -11,6 +11,21 @@ use crate::intern::Label;
 use crate::program::{Declared, NOWHERE, Operator};
 use crate::rules::branches;
 use crate::{Kinds, Node};
+
+/// Points an error about a value that is not concrete at the `defaults` that cancel each other.
+pub(crate) fn with_conflicting_defaults(mut error: Diagnostic, defaults: &[Span]) -> Diagnostic {
+    for (index, default) in defaults.iter().enumerate() {
+        let label = if index == 0 {
+            "one default"
+        } else {
+            "another default"
+        };
+        error = error.at(*default, label);
+    }
+    error.with_help(
+        "one default does not override another: set the value without a *, or remove a default",
+    )
+}
 
 impl ErrorReporter<'_> {
     /// Turns an error into a diagnostic with its code, path, spans and advice. The reason is hidden
@@ -86,6 +101,9 @@ impl ErrorReporter<'_> {
             out = out.at(span, "");
         }
 
+        if let Reason::ConflictingDefaults(_, defaults) = &data.reason {
+            out = with_conflicting_defaults(out, defaults);
+        }
         if let Some(help) = self.advice(data) {
             out = out.with_help(help);
         }
@@ -120,6 +138,9 @@ impl ErrorReporter<'_> {
                         .closest(failed, data.node)
                         .and_then(|closest| self.advice(self.graph.bottom_data(closest)?));
                 };
+                if let Some(mismatch) = self.type_mismatch(value, &others) {
+                    return mismatch.advice(&self.spelling(value));
+                }
                 if self.suggestions.are_exhausted() {
                     return None;
                 }

@@ -8,6 +8,23 @@ use crate::{Kinds, Node};
 /// How many branches a message lists.
 const SHOWN: usize = 8;
 
+/// A value whose type no branch of a disjunction allows.
+pub(super) struct TypeMismatch {
+    expected: Kinds,
+    found: Kinds,
+}
+
+impl TypeMismatch {
+    /// Advice for a number or a boolean in quotes. `text` is the value without its quotes.
+    pub(super) fn advice(&self, text: &str) -> Option<String> {
+        let is_number = text.parse::<f64>().is_ok_and(f64::is_finite);
+        let fits_without_quotes = (is_number && self.expected.intersects(Kinds::NUMBER))
+            || (matches!(text, "true" | "false") && self.expected.intersects(Kinds::BOOL));
+        (self.found == Kinds::STRING && fits_without_quotes)
+            .then(|| format!("CUE does not convert types: write {text} without quotes"))
+    }
+}
+
 impl ErrorReporter<'_> {
     /// The distinct messages of the branches that are `error(…)`. They replace the reasons why the
     /// other branches failed.
@@ -88,12 +105,47 @@ impl ErrorReporter<'_> {
         value.map(|value| (value, others))
     }
 
+    /// Recognises a `value` that has the wrong type for all `branches`, as `"30"` has for
+    /// `*14 | int`. If all branches are single values, a list of them says more than their type.
+    pub(super) fn type_mismatch(
+        &self,
+        value: Culprit,
+        branches: &[Culprit],
+    ) -> Option<TypeMismatch> {
+        let Culprit::Scalar(value) = value else {
+            return None;
+        };
+
+        let mut expected = Kinds::NONE;
+        let mut has_type = false;
+        for branch in branches {
+            let kinds = match *branch {
+                Culprit::Scalar(scalar) => self.graph.scalars.kind(scalar),
+                Culprit::Kinds(kinds) | Culprit::Expr(_, kinds) => {
+                    has_type = true;
+                    kinds
+                }
+                Culprit::Struct(_) | Culprit::List(_) => return None,
+            };
+            expected = expected.union(kinds);
+        }
+
+        let found = self.graph.scalars.kind(value);
+        (has_type && !expected.is_empty() && !expected.intersects(found))
+            .then_some(TypeMismatch { expected, found })
+    }
+
     /// The message for a disjunction none of whose branches fits.
     pub(super) fn failed_branches(&self, data: &BottomData, closest: BottomId) -> String {
         let Reason::Disjunction(failed) = &data.reason else {
             return String::new();
         };
         if let Some((value, others)) = self.enumeration(data) {
+            if let Some(TypeMismatch { expected, found }) = self.type_mismatch(value, &others) {
+                let value = self.culprit_text(value);
+                return format!("{value} has the wrong type: expected {expected}, found {found}");
+            }
+
             let (shown, more) = others.split_at(others.len().min(SHOWN));
             let more = if more.is_empty() {
                 String::new()

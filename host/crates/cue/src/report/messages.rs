@@ -61,6 +61,9 @@ impl ErrorReporter<'_> {
                 paths::label_text(self.graph, *label)
             ),
             Reason::NotConcrete(kinds) => format!("incomplete value {kinds}"),
+            Reason::ConflictingDefaults(kinds, _) => {
+                format!("incomplete value {kinds}: its defaults conflict")
+            }
             Reason::Cycle => "cycle error".into(),
             Reason::Structural => "structural cycle".into(),
             Reason::OutOfBound(value, operator, bound) => {

@@ -9,4 +9,5 @@ mod reporter;
 mod secrets;
 mod show;
 
+pub(crate) use diagnostics::with_conflicting_defaults;
 pub(crate) use reporter::ErrorReporter;

@@ -9,6 +9,7 @@ pub(crate) mod branches;
 pub(crate) mod closedness;
 pub(crate) mod completion;
 pub(crate) mod conditionals;
+pub(crate) mod conflicting_defaults;
 pub(crate) mod cycles;
 pub(crate) mod defaults;
 pub(crate) mod demands;

@@ -117,12 +117,17 @@ impl FailedFork<'_> {
             Reason::Text(_) if has_validators(graph, data.node) && template.is_none() => {
                 return None;
             }
-            Reason::NotConcrete(_) | Reason::Uncomputable(_) | Reason::Undefined(..)
+            Reason::NotConcrete(_)
+            | Reason::ConflictingDefaults(..)
+            | Reason::Uncomputable(_)
+            | Reason::Undefined(..)
                 if template.is_some() =>
             {
                 Obstacle::Template
             }
-            Reason::NotConcrete(_) | Reason::Uncomputable(_) => Obstacle::Value,
+            Reason::NotConcrete(_) | Reason::ConflictingDefaults(..) | Reason::Uncomputable(_) => {
+                Obstacle::Value
+            }
             _ if is_failed_lookup(data) => Obstacle::Value,
             _ if data.code.is_final() => return None,
             _ if template.is_some() => Obstacle::Template,

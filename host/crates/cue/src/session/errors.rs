@@ -5,13 +5,26 @@ use pravo_diag::{Diagnostic, Span};
 use super::control::Session;
 use crate::Node;
 use crate::graph::{BottomData, BottomId, ErrorCode, NO_NODE, Reason, spans};
-use crate::report::{blame, collect};
+use crate::report::{blame, collect, with_conflicting_defaults};
+use crate::rules::conflicting_defaults;
 
 impl Session {
     /// A node's own error.
     pub fn error(&self, node: Node) -> Option<Diagnostic> {
         let data = self.eval.graph.node(self.eval.graph.deref(node));
         (data.bottom != BottomId::NONE).then(|| self.eval.report().diagnostic(data.bottom))
+    }
+
+    /// Extends an `error` which says that `node` is not concrete. If the cause is that the node's
+    /// defaults conflict, the error shows them, unless the value is sensitive.
+    #[doc(hidden)]
+    pub fn explain_defaults(&self, node: Node, mut error: Diagnostic) -> Diagnostic {
+        let defaults = conflicting_defaults::places(&self.eval.graph, node);
+        if defaults.is_empty() || self.is_sensitive(node) {
+            return error;
+        }
+        error.summary.push_str(": its defaults conflict");
+        with_conflicting_defaults(error, &defaults)
     }
 
     /// The errors that underlie a node's own error: those of the branches of an empty disjunction,

@@ -8,11 +8,14 @@ use pravo_diag::{Diagnostic, nearest};
 
 use super::label_from_variable;
 use super::site::SyntaxResolver;
-use super::syntax::{Node, TypeName, binds, computed, identifier, label, selector};
+use super::syntax::{
+    Node, TypeName, binds, computed, conjuncts, identifier, is_definition, label, last_name,
+    selector,
+};
 use super::warnings::{CODE, ordinary_field};
 use crate::literals;
 use crate::settings::state::STORES;
-use crate::settings::{FIELDS, FORGET, SETTINGS};
+use crate::settings::{FIELDS, FORGET, PUBLISH, SETTINGS};
 
 /// The most suspects of one kind that are examined, since each takes a search of the files.
 const MOST_SUSPECTS: usize = 20;
@@ -21,6 +24,7 @@ const MOST_SUSPECTS: usize = 20;
 pub(super) fn warnings(files: &[File]) -> Vec<Diagnostic> {
     let mut found = missing_dollars(files);
     found.extend(misplaced_state(files));
+    found.extend(misnamed_outputs(files));
     found.extend(nodes(files).filter_map(|node| match node {
         Node::Comprehension(comprehension) => fixed_label(comprehension),
         _ => None,
@@ -80,6 +84,46 @@ fn missing_dollars(files: &[File]) -> Vec<Diagnostic> {
         .collect()
 }
 
+/// Warns about a top-level struct such as `publish` or `$output`, which looks like the root's
+/// outputs, unless the specification uses the struct for something else.
+fn misnamed_outputs(files: &[File]) -> Vec<Diagnostic> {
+    let top_level = || files.iter().flat_map(|file| own_fields(Node::File(file)));
+    let has_outputs = top_level().any(|field| label(field) == Some(PUBLISH));
+    let is_suspect = |name: &str| match name.strip_prefix('$') {
+        Some(bare) => name != PUBLISH && nearest(bare, ["publish", "output", "outputs"]).is_some(),
+        // A plain field `outputs` is not a mistake, since `pravo output` prints any field.
+        None => name == "publish" && !has_outputs,
+    };
+
+    let mut reported = HashSet::new();
+    top_level()
+        .filter_map(|field| Some((label(field)?, field)))
+        .filter(|(name, field)| is_suspect(name) && matches!(field.value, Expression::Struct(_)))
+        .take(MOST_SUSPECTS)
+        .filter(|(name, _)| reported.insert(*name))
+        .filter(|(name, _)| {
+            let is_group =
+                top_level().any(|field| label(field) == Some(name) && may_declare_resources(field));
+            !is_group && !is_mentioned(files, name)
+        })
+        .map(|(name, field)| ordinary_field(name, field, PUBLISH))
+        .collect()
+}
+
+/// Whether the value of a field uses a provider's type or a definition, or combines values with
+/// `&`.
+fn may_declare_resources(field: &Field) -> bool {
+    Node::Field(field)
+        .descendants()
+        .filter_map(Node::expression)
+        .any(|part| conjuncts(part).len() > 1 || last_name(part).is_some_and(is_definition))
+}
+
+/// Whether any reference starts with `name`.
+fn is_mentioned(files: &[File], name: &str) -> bool {
+    nodes(files).any(|node| node.expression().and_then(identifier) == Some(name))
+}
+
 /// Warns about the first `$state: s3: …`, `terraform: backend: s3: …` or similar in a field that
 /// nothing reads.
 fn misplaced_state(files: &[File]) -> Option<Diagnostic> {
@@ -106,11 +150,9 @@ fn misplaced_state(files: &[File]) -> Option<Diagnostic> {
             Some((name, nested.filter_map(Node::field).find(names_store)?))
         });
 
-    let is_unread =
-        |name| !nodes(files).any(|node| node.expression().and_then(identifier) == Some(name));
     let (_, field) = suspects
         .take(MOST_SUSPECTS)
-        .find(|(name, _)| is_unread(*name))?;
+        .find(|(name, _)| !is_mentioned(files, name))?;
 
     let warning = Diagnostic::warning(CODE, "this field does not select the state");
     Some(

@@ -134,6 +134,10 @@ fn help(error: &Diagnostic, outline: &SourceIndex<'_>) -> Option<String> {
         return Some(help);
     }
 
+    if let Some(help) = references::hyphenated(error, at, outline) {
+        return Some(help);
+    }
+
     match error.code.as_str() {
         codes::CUE_REFERENCE => outline
             .site(at)

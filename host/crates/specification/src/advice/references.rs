@@ -1,7 +1,7 @@
 //! Advice for names that are not found, or that do not mean what their author thinks.
 
 use pravo_cue::syntax::ast::{Expression, File};
-use pravo_diag::{Span, nearest};
+use pravo_diag::{Diagnostic, Span, codes, nearest};
 
 use super::ineffective::own_fields;
 use super::instances::provider;
@@ -24,6 +24,48 @@ pub(super) fn undeclared(site: &SourceSite<'_>, outline: &SourceIndex<'_>) -> Op
         .or_else(|| type_prefix(name, site, outline))
         .or_else(|| out_of_scope(name, site, outline))
         .or_else(|| missing_instance(name, site, outline))
+}
+
+/// Advice for `teams.data-eng`, which CUE reads as the subtraction `teams.data - eng`. The error
+/// `at` may be about either side of the hyphen.
+pub(super) fn hyphenated(
+    error: &Diagnostic,
+    at: Span,
+    outline: &SourceIndex<'_>,
+) -> Option<String> {
+    let is_undeclared = error.code == codes::CUE_REFERENCE;
+    if !is_undeclared && ![codes::CUE_EVAL, codes::CUE_INCOMPLETE].contains(&error.code.as_str()) {
+        return None;
+    }
+
+    // Extend the end of the span in both directions, to the whole name with its hyphens.
+    let file = outline.file(at);
+    let is_in_name = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-');
+    let (before, after) = file.split_at_checked(at.end as usize)?;
+    let before = before.trim_end_matches(is_in_name);
+    let after = after.trim_start_matches(is_in_name);
+    let name = file.get(before.len()..file.len() - after.len())?;
+    if !name.trim_matches('-').contains('-') {
+        return None;
+    }
+    outline.site(at)?.expression()?;
+
+    // Without a sign that the name exists, this may be a subtraction with a mistake in it.
+    let is_written = outline.named(name).next().is_some() || file.contains(&format!("\"{name}\""));
+    let is_selected = before.ends_with('.');
+    if is_selected && (is_written || is_undeclared) {
+        Some(format!(
+            "CUE reads {name} as a subtraction; to select a field with that name, quote it: \
+             .\"{name}\""
+        ))
+    } else if is_written {
+        Some(format!(
+            "CUE reads {name} as a subtraction; select the field from its parent, as in \
+             parent.\"{name}\", or give it a name without hyphens"
+        ))
+    } else {
+        None
+    }
 }
 
 /// Advice for `$from: old` or `ignore_changes: [length]`. HCL writes these names without quotes,

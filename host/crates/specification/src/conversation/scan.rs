@@ -133,12 +133,11 @@ fn explain(evaluator: &RootEvaluator, path: &str, node: Node, defect: Defect) ->
             )
         }
     };
-    vec![
-        Diagnostic::error(codes::SPECIFICATION_VALUE, format!("{path}: {what}"))
-            .with_path(path)
-            .with_help(help)
-            .at_known(evaluator.span(node)),
-    ]
+    let error = Diagnostic::error(codes::SPECIFICATION_VALUE, format!("{path}: {what}"))
+        .with_path(path)
+        .with_help(help)
+        .at_known(evaluator.span(node));
+    vec![evaluator.session.explain_defaults(node, error)]
 }
 
 /// The error for resources whose attributes only refer to each other: `a: x: b.x` and `b: x: a.x`.

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use pravo_diag::{Diagnostic, codes, nearest};
 use pravo_model::state::{StateStore as _, StateView};
-use pravo_model::{Address, Segment};
+use pravo_model::{Address, AddressError, Segment};
 use pravo_specification::Root;
 use pravo_terraform::address::{InstancePath, Target};
 use pravo_terraform::tree::is_project;
@@ -14,17 +14,60 @@ use crate::loader::project::is_plain_project;
 use crate::{Error, Loader};
 
 /// Parses an address that is either a CUE path or in Terraform's spelling. A text that is valid in
-/// both is read as a CUE path.
+/// both is read as a CUE path. The labels of a CUE path may lack their quotes.
 pub fn parse(text: &str) -> Result<Address, String> {
-    text.parse().or_else(
-        |error: pravo_model::AddressError| match text.parse::<Target>() {
+    text.parse()
+        .or_else(|error: AddressError| match text.parse::<Target>() {
             Ok(target) => target.address(None).map_err(|error| error.to_string()),
-            Err(reason) if text.contains('[') => {
-                Err(format!("{error}; in Terraform's spelling, {reason}"))
-            }
-            Err(_) => Err(error.to_string()),
-        },
-    )
+            Err(reason) => parse_path(text).map_err(|_| {
+                if text.contains('[') {
+                    format!("{error}; in Terraform's spelling, {reason}")
+                } else {
+                    error.to_string()
+                }
+            }),
+        })
+}
+
+/// Parses a CUE path whose quotes a shell may have removed, such as `teams.data-eng.logs`.
+pub fn parse_path(text: &str) -> Result<Address, AddressError> {
+    text.parse().or_else(|error| {
+        if text.contains('"') {
+            return Err(error);
+        }
+        let parts: Vec<String> = text.split('.').map(with_quoted_label).collect();
+        parts.join(".").parse().map_err(|_| error)
+    })
+}
+
+/// Quotes the label in a part of a path, such as `data-eng[0]`, if the label needs quotes. Other
+/// punctuation is more likely to be a mistake than a name, and is left for the parser to refuse.
+fn with_quoted_label(part: &str) -> String {
+    let (label, indexes) = part.split_at(part.find('[').unwrap_or(part.len()));
+    let is_name = !label.is_empty()
+        && label
+            .chars()
+            .all(|c| c.is_alphanumeric() || "_-/:@+".contains(c));
+    if is_name && label.parse::<Address>().is_err() {
+        format!("\"{label}\"{indexes}")
+    } else {
+        part.to_owned()
+    }
+}
+
+/// What is left of an address that is pasted into a shell.
+fn without_quotes(address: &Address) -> String {
+    address.as_str().replace('"', "")
+}
+
+/// An address as it has to be typed in a shell. It gets single quotes only if it would otherwise
+/// lose its meaning, as `hosts."example.com"` does.
+pub fn for_shell(address: &Address) -> String {
+    if parse_path(&without_quotes(address)).as_ref() == Ok(address) {
+        address.to_string()
+    } else {
+        format!("'{}'", address.as_str().replace('\'', r"'\''"))
+    }
 }
 
 /// Whether a text has a meaning in Terraform's spelling that it does not have as a CUE path.
@@ -75,10 +118,13 @@ impl Loader {
         let uses_terraform = has_terraform(self, root.as_ref());
         let other_uses_terraform = other_root.map(|other| is_project(&self.resolve(other)));
         if !uses_terraform && other_uses_terraform != Some(true) {
-            return match texts.iter().find_map(|text| text.parse::<Address>().err()) {
-                Some(error) => Err(Error::message("arguments", error.to_string())),
-                None => Ok(BTreeMap::new()),
-            };
+            return texts
+                .iter()
+                .map(|text| match parse_path(text) {
+                    Ok(path) => Ok(((*text).to_owned(), path)),
+                    Err(error) => Err(Error::message("arguments", error.to_string())),
+                })
+                .collect();
         }
         let roots_differ = other_uses_terraform.is_some_and(|other| other != uses_terraform);
 
@@ -91,7 +137,13 @@ impl Loader {
             .iter()
             .filter_map(|text| Some((*text, in_terraform(text)?)))
         {
-            let meaning = match text.parse::<Address>().ok() {
+            // A path that has lost its quotes counts only if Terraform's spelling matches nothing.
+            let path = text.parse::<Address>().ok().or_else(|| {
+                parse_path(text)
+                    .ok()
+                    .filter(|path| matches(path) && !matches(&terraform))
+            });
+            let meaning = match path {
                 Some(path) if roots_differ || (matches(&path) && matches(&terraform)) => {
                     return Err(ambiguous(text, &terraform));
                 }
@@ -127,6 +179,15 @@ impl Loader {
                 .all(|address| !candidates.contains(address))
         };
         let text = texts.iter().find(is_unknown)?;
+
+        // A label with a dot in it looks like two labels once a shell has removed its quotes.
+        if let Some(quoted) = candidates
+            .iter()
+            .find(|candidate| without_quotes(candidate) == **text)
+        {
+            return Some(quoted.clone());
+        }
+
         let wanted = in_terraform(text).or_else(|| parse(text).ok())?;
 
         if !has_terraform(self, self.parse().ok().as_ref()) {

@@ -9,6 +9,7 @@ mod shell;
 use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock};
 
+use pravo_diag::Diagnostic;
 use pravo_engine::{Engine, FrontEnd, Known, Provisioning, Wanted};
 use pravo_model::provider::Providers;
 use pravo_model::settings::RootSettings;
@@ -221,15 +222,24 @@ impl Workspace {
         front_end: &dyn FrontEnd,
         path: Option<&str>,
     ) -> Result<Output, Error> {
+        let (output, warning) = self.evaluate_quietly(state, front_end, path).await?;
+        self.loader.warn(warning.as_slice());
+        Ok(output)
+    }
+
+    /// Evaluates a field, and returns it with the warning about edits that are not applied yet.
+    async fn evaluate_quietly(
+        &self,
+        state: &dyn StateView,
+        front_end: &dyn FrontEnd,
+        path: Option<&str>,
+    ) -> Result<(Output, Option<Diagnostic>), Error> {
         let wanted = path.map_or(Wanted::All, |path| Wanted::Path(path.to_owned()));
-        let (output, warning) = self
-            .quiet_engine(front_end)
+        self.quiet_engine(front_end)
             .evaluation(state, Known::Records, wanted)
             .checked_output(path)
             .await
-            .map_err(|failure| self.loaded.with_sources(failure))?;
-        self.loader.warn(warning.as_slice());
-        Ok(output)
+            .map_err(|failure| self.loaded.with_sources(failure))
     }
 
     pub(crate) fn state_check(&self) -> StateCheck<'_> {

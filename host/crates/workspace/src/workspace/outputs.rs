@@ -48,11 +48,59 @@ impl Loader {
         let Some(shown) = OutputView::read(&*view, root.as_ref())? else {
             return Ok(None);
         };
-        let output = shown.at(path)?;
-        if output.is_some() {
-            note_outdated_outputs(self, &*view)?;
+        let Some(mut output) = shown.at(path)? else {
+            return Ok(None);
+        };
+        note_outdated_outputs(self, &*view)?;
+
+        if path.is_none()
+            && shown.fields.contains(PUBLISH)
+            && let Some(published) = published::read(&*view)?
+        {
+            self.add_published(&mut output, published);
         }
-        Ok(output)
+        Ok(Some(output))
+    }
+
+    /// Adds the values in `$publish` to a `listing` of fields or outputs. Tells the user about each
+    /// value that cannot be added.
+    fn add_published(&self, listing: &mut Output, published: Output) {
+        let leave_out = |what: &str, reason: &str| {
+            self.reporter.note(&format!(
+                "Note: {what} is not listed, because {reason}; see pravo output '{PUBLISH}'."
+            ));
+        };
+        let Value::Map(listed) = &mut listing.value else {
+            return;
+        };
+        let Value::Map(values) = published.value else {
+            return leave_out(PUBLISH, "it is only known after an apply");
+        };
+        // If the whole struct is sensitive, so are its names.
+        if published.sensitive.contains(&Path::root()) {
+            return leave_out(PUBLISH, "it is sensitive as a whole");
+        }
+
+        for (name, value) in values {
+            let what = format!("the output {}", quote(&name));
+            match listed.get(&name) {
+                Some(existing) if *existing == value => {}
+                Some(_) => leave_out(&what, "another value has the same name"),
+                // JSON has no unknown values, so one would make the whole listing fail.
+                None if !value.is_wholly_known() => {
+                    leave_out(&what, "it is only known after an apply")
+                }
+                None => {
+                    let step = PathStep::Attribute(name.clone());
+                    let marks = published
+                        .sensitive
+                        .iter()
+                        .filter(|mark| mark.steps().first() == Some(&step));
+                    listing.sensitive.extend(marks.cloned());
+                    listed.insert(name, value);
+                }
+            }
+        }
     }
 
     /// What the last apply has published at `path`, for a root whose evaluation has failed with
@@ -92,6 +140,50 @@ impl Loader {
 }
 
 impl Workspace {
+    /// The values in `$publish`, with the outputs of a Terraform project. For a root without
+    /// `$publish`, this is what [`Workspace::output`] returns without a path.
+    #[doc(hidden)]
+    pub async fn outputs(&self) -> Result<Output, Error> {
+        if !self.settings().publishes {
+            return self.output(None).await;
+        }
+        let published = match self.output(Some(PUBLISH)).await {
+            Err(error) if is_missing_field(&error) => return self.output(None).await,
+            published => published?,
+        };
+
+        let Some(mut outputs) = self.read_project_outputs()? else {
+            return Ok(published);
+        };
+        self.loader.add_published(&mut outputs, published);
+        Ok(outputs)
+    }
+
+    /// All fields of the specification, with the values in `$publish` next to them.
+    #[doc(hidden)]
+    pub async fn fields_and_outputs(&self) -> Result<Output, Error> {
+        let mut listing = self.output(None).await?;
+        if !self.settings().publishes {
+            return Ok(listing);
+        }
+
+        // The evaluation of the fields has warned about edits that are not applied yet.
+        let view = self.view()?;
+        let front_end = self.loaded.front_end();
+        match self
+            .evaluate_quietly(&*view, &front_end, Some(PUBLISH))
+            .await
+        {
+            Ok((published, _)) => self.loader.add_published(&mut listing, published),
+            Err(error) if is_missing_field(&error) => {}
+            Err(_) => self.loader.reporter.note(&format!(
+                "Note: {PUBLISH} is not listed, because it cannot be evaluated; see pravo output \
+                 '{PUBLISH}'."
+            )),
+        }
+        Ok(listing)
+    }
+
     /// The stored outputs of the project, if there are any.
     #[doc(hidden)]
     pub fn project_outputs(&self) -> Result<Option<Output>, Error> {
@@ -188,6 +280,15 @@ pub(crate) fn marked_outputs(
         output.sensitive |= block.is_some_and(|block| block.sensitive);
     }
     Ok(stored)
+}
+
+/// Whether an evaluation has failed because the requested field does not exist. That happens to
+/// `$publish` if it is declared under a condition.
+fn is_missing_field(error: &Error) -> bool {
+    error
+        .diagnostics
+        .first()
+        .is_some_and(|first| first.code == codes::SPECIFICATION_OUTPUT)
 }
 
 /// Whether `name` is a CUE path that consists of a single field.
