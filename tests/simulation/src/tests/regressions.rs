@@ -4,7 +4,7 @@ use super::script::Script;
 use crate::cloud::types::Type::*;
 use crate::history::{Conditions, Fault, Options, Person, Step, Trouble};
 use crate::project::edits::{Edit, Handover, Setting};
-use crate::project::{Link, Login, Note, Password, address};
+use crate::project::{Aim, Link, Login, Note, Password, address};
 use crate::provider::schema::Profile::*;
 
 #[test]
@@ -317,4 +317,28 @@ fn a_forgotten_address_that_was_applied_is_no_reason_to_warn() {
     script.edit(Edit::Remove(removed));
     script.apply();
     script.assert_lacks("plan.forget");
+}
+
+/// Applies two databases with a profile, and then removes one of them with another profile.
+fn removal_with_another_profile(aim: Aim) -> Script {
+    let mut script = Script::new(Component).without_account();
+    let instance = script.add_instance(Login::Profile);
+    script.add_with(Database, "a", |new| new.instance = instance);
+    let removed = script.add_with(Database, "b", |new| new.instance = instance);
+    script.apply();
+    script.edit(Edit::Point(instance, aim));
+    script.edit(Edit::Remove(removed));
+    script.apply();
+    script
+}
+
+#[test]
+fn another_profile_of_the_same_account_is_not_held_back() {
+    removal_with_another_profile(Aim::HomeByAnotherProfile).assert_lacks("plan.location");
+}
+
+#[test]
+fn a_profile_of_an_account_with_the_same_names_is_held_back() {
+    let log = removal_with_another_profile(Aim::WrongAccount).log();
+    assert!(log.contains("plan.location"), "{log}");
 }

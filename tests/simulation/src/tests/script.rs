@@ -34,6 +34,12 @@ impl Script {
         }
     }
 
+    /// Makes the provider one that cannot ask which account it is in.
+    pub fn without_account(mut self) -> Self {
+        self.history.tells_account = false;
+        self
+    }
+
     pub fn step(&mut self, step: Step) {
         self.history.steps.push(step);
     }
@@ -108,8 +114,9 @@ impl Script {
         assert!(!log.contains(text), "{text:?} is there\n{log}");
     }
 
+    /// Asserts that the history violates no invariant, and returns its log.
     #[track_caller]
-    fn log(self) -> String {
+    pub fn log(self) -> String {
         let report = replay(&self.history, Storage::Real, Detail::Summary);
         let log = report.log.join("\n");
         assert_eq!(report.violation, None, "\n{log}");

@@ -23,6 +23,7 @@ use crate::providers::calls::ProviderCalls;
 use crate::providers::instances::logins;
 use crate::providers::instances::{self, ProviderInstances, stored};
 use crate::providers::pool::{ProviderPool, ProviderSlot};
+use crate::providers::resemblance::Resemblance;
 use crate::providers::services::RunServices;
 use crate::providers::subject::Subject;
 use crate::records::Record;
@@ -202,6 +203,7 @@ async fn compare_all(
     // A record without a location can only be judged once the other records of its provider
     // instance have shown whether that points to the right place.
     let mut unlocated = Vec::new();
+    let mut with_other_login = Vec::new();
     let mut displaced = HashMap::new();
     let mut reads: JoinSet<FinishedRead> = JoinSet::new();
     loop {
@@ -234,6 +236,7 @@ async fn compare_all(
             Some(Ok(read)) if !is_synced && is_doubtful(pool, &imported, &read) => {
                 doubtful.push(read)
             }
+            Some(Ok(read)) if unconfirmed_login(&read).is_some() => with_other_login.push(read),
             Some(Ok(read)) if is_synced && read.job.record.lacks_location() => unlocated.push(read),
             Some(Ok(read)) => {
                 let instance = &read.job.record.instance;
@@ -255,6 +258,20 @@ async fn compare_all(
         match displaced.get(&record.instance) {
             Some(mismatch) => report.errors.push(mismatch.clone().about(&record.address)),
             None => add_to_report(pool, read, &mut report, &mut changes),
+        }
+    }
+
+    // What another login finds may be a namesake, so it is accepted only if other objects are as
+    // recorded and none is missing.
+    for read in with_other_login {
+        let record = &read.job.record;
+        let is_confirmed =
+            confirmed.contains(&record.instance) && !displaced.contains_key(&record.instance);
+        match unconfirmed_login(&read) {
+            Some(change) if request.accept.is_some() && !is_confirmed => report
+                .errors
+                .push(LocationMismatch::of_login(&change).about(&record.address)),
+            _ => add_to_report(pool, read, &mut report, &mut changes),
         }
     }
 
@@ -314,6 +331,19 @@ fn is_doubtful(pool: &ProviderPool, imported: &ImportedLocations, finished: &Fin
         && read.record.lacks_location()
         && pool.site(&read.slot).location().is_some()
         && !is_as_imported()
+}
+
+/// How the provider's login differs from the recorded one, if the object that it has found differs
+/// from the record too.
+fn unconfirmed_login(finished: &FinishedRead) -> Option<String> {
+    let read = &finished.job;
+    let provider = read.slot.running()?;
+    let change = provider
+        .site
+        .login_change(read.record.current_location()?)?;
+    let (recorded, current) = finished.objects.as_ref().ok()?;
+    let resemblance = Resemblance::of(&read.subject, recorded, &current.value);
+    (resemblance == Resemblance::Different).then_some(change)
 }
 
 /// Prepares a read for each record that has an object. A record whose type or provider
@@ -445,12 +475,17 @@ async fn read_object(
         address: subject.address().clone(),
         id: subject.id(&recorded),
     });
-    let current = calls
-        .read(CurrentObject {
+    let mut current = calls
+        .read_with_any_login(CurrentObject {
             value: recorded.clone(),
             handle: object.handle.clone(),
         })
         .await?;
+
+    // Only a plan judges all objects of a login together, so only an apply records a new login.
+    if calls.login_change(&object.handle).is_some() {
+        current.handle.relocate(object.handle.location());
+    }
     Ok((recorded, current))
 }
 

@@ -14,12 +14,13 @@ use pravo_model::{Path, Value, json};
 use crate::bodies::ignore_changes::ignore_changes;
 use crate::bodies::schema_check::check_config;
 use crate::diagnostics::{CallPhase, Failed};
+use crate::hints::origin;
 use crate::proposed::proposed_new;
 use crate::providers::pool::RunningProvider;
 use crate::providers::repeats::ValidationKey;
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::digest;
-use crate::records::location::AdmittedObject;
+use crate::records::location::{AdmittedObject, LocationMismatch, ProviderSite};
 use crate::records::{CurrentObject, Handle};
 use crate::records::{Object, Record};
 use crate::replacing::requires_replace;
@@ -146,6 +147,15 @@ impl ProviderCalls<'_> {
 
     /// Checks that an object lives where the provider points.
     pub(crate) fn admit(&mut self, handle: &Handle) -> Result<AdmittedObject, Failed> {
+        self.admit_by(ProviderSite::admit, handle)
+    }
+
+    /// Admits an object by one of the rules of [`ProviderSite`], and reports a mismatch.
+    fn admit_by(
+        &mut self,
+        rule: fn(&ProviderSite, &Handle) -> Result<AdmittedObject, LocationMismatch>,
+        handle: &Handle,
+    ) -> Result<AdmittedObject, Failed> {
         // A record from Terraform's state may have an identity that this provider knows nothing
         // about.
         let is_foreign =
@@ -155,7 +165,7 @@ impl ProviderCalls<'_> {
         } else {
             handle
         };
-        self.provider.site.admit(handle).map_err(|mismatch| {
+        rule(&self.provider.site, handle).map_err(|mismatch| {
             self.diagnostics
                 .push(mismatch.about(self.subject.address()));
             Failed
@@ -200,8 +210,9 @@ impl ProviderCalls<'_> {
         };
         // A location from a different provider cannot be compared, because providers name its parts
         // differently.
-        let admitted = if record.binding.package == self.subject.package() {
-            self.admit(&object.handle)?
+        let is_same_provider = record.binding.package == self.subject.package();
+        let admitted = if is_same_provider {
+            self.admit_by(ProviderSite::admit_with_any_login, &object.handle)?
         } else {
             self.admit(&object.handle.without_location())?
         };
@@ -224,7 +235,13 @@ impl ProviderCalls<'_> {
             "converted a record to an object that does not match its schema",
         )?;
         self.subject.announce_secrets(&moved.value);
-        Ok(admitted.object(moved))
+
+        // Only a read can confirm another login.
+        let mut converted = admitted.object(moved);
+        if is_same_provider && self.login_change(&object.handle).is_some() {
+            converted.handle.relocate(object.handle.location());
+        }
+        Ok(converted)
     }
 
     /// Has the provider validate the configuration of an action.
@@ -322,6 +339,40 @@ impl ProviderCalls<'_> {
     /// Reads the object. The result is null if it is gone.
     pub(crate) async fn read(&mut self, object: CurrentObject) -> Result<CurrentObject, Failed> {
         let admitted = self.admit(&object.handle)?;
+        self.read_admitted(object, &admitted).await
+    }
+
+    /// Like [`Self::read`], but the provider may have another login than the record. It then fails
+    /// if the object is missing, or if another object has its name. The caller has to judge any
+    /// other difference before the result is stored.
+    pub(crate) async fn read_with_any_login(
+        &mut self,
+        object: CurrentObject,
+    ) -> Result<CurrentObject, Failed> {
+        let Some(change) = self.login_change(&object.handle) else {
+            return self.read(object).await;
+        };
+        let admitted = self.admit_by(ProviderSite::admit_with_any_login, &object.handle)?;
+        let recorded = object.value.clone();
+        let found = self.read_admitted(object, &admitted).await?;
+        if found.value.is_null() || origin::is_namesake(&recorded, &found.value) {
+            return Err(
+                self.fail(LocationMismatch::of_login(&change).about(self.subject.address()))
+            );
+        }
+        Ok(found)
+    }
+
+    /// How the provider's login differs from that of an object. See [`ProviderSite::login_change`].
+    pub(crate) fn login_change(&self, handle: &Handle) -> Option<String> {
+        self.provider.site.login_change(handle.location()?)
+    }
+
+    async fn read_admitted(
+        &mut self,
+        object: CurrentObject,
+        admitted: &AdmittedObject,
+    ) -> Result<CurrentObject, Failed> {
         let may_be_gone = self.provider.site.check_deletion(&object.handle);
         let object = provider::CurrentObject {
             value: object.value,

@@ -27,5 +27,6 @@ pub(crate) mod known_config;
 pub(crate) mod old_sdk;
 pub(crate) mod pool;
 mod repeats;
+pub(crate) mod resemblance;
 pub(crate) mod services;
 pub(crate) mod subject;

@@ -38,6 +38,7 @@ use crate::shape::Shape;
 /// Identifies a provider: its package and grants, and its complete configuration. An instance with
 /// confirmed addresses is named too, because those addresses hold for no other instance.
 type SlotKey = (ProviderBinding, Option<Value>, Option<Address>);
+type LocationCheck = fn(&ProviderSite, &Location) -> Result<(), location::LocationMismatch>;
 type StartResult = Result<Arc<RunningProvider>, Vec<Diagnostic>>;
 
 /// A provider that has started, and the location that it points to.
@@ -320,14 +321,30 @@ impl ProviderPool {
 
     /// Checks that the objects of a record live where a provider points. The provider is started
     /// only if its account has to be compared.
+    ///
+    /// The current object may have another login, which a read can confirm. Deposed objects are
+    /// never read, so they need the recorded login.
     pub(crate) async fn check_location(
         &self,
         slot: &ProviderSlot,
         record: &Record,
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Result<(), Failed> {
-        for recorded in record.locations() {
-            if let Some(mismatch) = self.mismatch(slot, recorded, diagnostics).await? {
+        let current = record.current_location().map(|recorded| {
+            (
+                recorded,
+                ProviderSite::check_with_any_login as LocationCheck,
+            )
+        });
+        let deposed = record.deposed.iter().filter_map(|old| {
+            Some((
+                old.object.handle.location()?,
+                ProviderSite::check as LocationCheck,
+            ))
+        });
+        let checks: Vec<_> = current.into_iter().chain(deposed).collect();
+        for (recorded, check) in checks {
+            if let Some(mismatch) = self.mismatch_by(check, slot, recorded, diagnostics).await? {
                 diagnostics.push(mismatch.about(&record.address));
                 return Err(Failed);
             }
@@ -335,8 +352,30 @@ impl ProviderPool {
         Ok(())
     }
 
-    /// After [`ProviderPool::check_location`], checks that the objects of a record may be deleted
-    /// there.
+    /// How the provider's login differs from that of a record's current object, unless the accounts
+    /// settle where that is. The provider is started only if the logins differ.
+    pub(crate) async fn login_change(
+        &self,
+        slot: &ProviderSlot,
+        record: &Record,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<Option<String>, Failed> {
+        let Some(recorded) = record.current_location() else {
+            return Ok(None);
+        };
+        if self.site(slot).login_change(recorded).is_none() {
+            return Ok(None);
+        }
+        self.check_location(slot, record, diagnostics).await?;
+        let provider = self.get(slot, diagnostics).await?;
+        if let Err(mismatch) = provider.site.check_with_any_login(recorded) {
+            diagnostics.push(mismatch.about(&record.address));
+            return Err(Failed);
+        }
+        Ok(provider.site.login_change(recorded))
+    }
+
+    /// After [`ProviderPool::check_location`], checks that the objects of a record may be deleted there.
     pub(crate) fn check_deletion(
         &self,
         slot: &ProviderSlot,
@@ -360,15 +399,26 @@ impl ProviderPool {
         location: &Location,
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Result<Option<location::LocationMismatch>, Failed> {
-        let mut checked = self.site(slot).check(location);
+        self.mismatch_by(ProviderSite::check, slot, location, diagnostics)
+            .await
+    }
+
+    async fn mismatch_by(
+        &self,
+        check: LocationCheck,
+        slot: &ProviderSlot,
+        location: &Location,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<Option<location::LocationMismatch>, Failed> {
+        let mut checked = check(self.site(slot), location);
         if checked.is_ok() && location.account.is_some() {
-            checked = self.get(slot, diagnostics).await?.site.check(location);
+            checked = check(&self.get(slot, diagnostics).await?.site, location);
         } else if self.site(slot).depends_on_account(location) {
             // If the provider cannot start, the new address is the more useful thing to report.
             let mut reported = Vec::new();
             if let Ok(provider) = self.get(slot, &mut reported).await {
                 diagnostics.append(&mut reported);
-                checked = provider.site.check(location);
+                checked = check(&provider.site, location);
             }
         }
         Ok(checked.err())

@@ -8,8 +8,14 @@
 //! was restored from a backup looks the same, so nothing is deleted or considered deleted there,
 //! and records keep their address, until `--relocate` or `--also-at` confirms the new one.
 //!
-//! At any of a server's confirmed addresses, a [`ProviderSite`] has the first of them as its own
-//! and lists the others. So a record is the same wherever it was written.
+//! At any of a server's confirmed addresses, a [`ProviderSite`] has the first of them as its own and lists
+//! the others. So a record is the same wherever it was written.
+//!
+//! Another login may lead to the same account or to another. Unless the accounts can be compared,
+//! such a login may only read the object. The result of that read has the new login, and is
+//! admitted to any call.
+
+mod login;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,6 +24,7 @@ use pravo_model::capability::Host;
 use pravo_model::provider::{self, ProviderBinding, Providers};
 use pravo_model::{Address, Location, Path, Servers, Value};
 
+use self::login::LoginDifferences;
 use super::addresses::Server;
 use super::{CurrentObject, Handle};
 use crate::shape::clear;
@@ -161,6 +168,28 @@ impl ProviderSite {
     /// The addresses are compared first, and then the accounts. If there are no accounts to
     /// compare, the logins take their place. The error describes each difference.
     pub(crate) fn check(&self, recorded: &Location) -> Result<(), LocationMismatch> {
+        self.check_with_any_login(recorded)?;
+        let awaits_account =
+            recorded.account.is_some() && matches!(self.probe, AccountProbe::NotYet);
+        match self.login_change(recorded) {
+            Some(lines) if !awaits_account => Err(LocationMismatch::Different(lines)),
+            _ => Ok(()),
+        }
+    }
+
+    /// Describes how the provider's login differs from the `recorded` login. Returns `None` if the
+    /// logins are equal, or if both accounts are known, so that the logins do not matter.
+    pub(crate) fn login_change(&self, recorded: &Location) -> Option<String> {
+        let current = self.location.as_ref()?;
+        if recorded.account.is_some() && current.account.is_some() {
+            return None;
+        }
+        let lines = LoginDifferences::between(recorded, current).credentials;
+        (!lines.is_empty()).then(|| lines.join("\n"))
+    }
+
+    /// Like [`Self::check`], but accepts a [change of login](Self::login_change).
+    pub(crate) fn check_with_any_login(&self, recorded: &Location) -> Result<(), LocationMismatch> {
         let Some(current) = &self.location else {
             return Ok(());
         };
@@ -192,16 +221,7 @@ impl ProviderSite {
                 return Err(LocationMismatch::UnknownAccount(reason.clone()));
             }
             (Some(_), None, AccountProbe::Failed(_) | AccountProbe::NotYet) => {}
-            _ => {
-                let lacks_authority = [recorded, current]
-                    .iter()
-                    .any(|one| !one.login.contains_key(AUTHORITY));
-                lines.extend(differences(
-                    &recorded.login,
-                    &current.login,
-                    lacks_authority.then_some(AUTHORITY),
-                ));
-            }
+            _ => lines.extend(LoginDifferences::between(recorded, current).places),
         }
 
         if lines.is_empty() {
@@ -236,7 +256,7 @@ impl ProviderSite {
         let Some((recorded, current)) = handle.location().zip(self.location()) else {
             return Ok(());
         };
-        let lines = differences(&recorded.address, &current.address, None);
+        let lines = address_differences(recorded, current, None);
         if lines.is_empty() || is_reached_by(current, recorded) {
             return Ok(());
         }
@@ -250,15 +270,27 @@ impl ProviderSite {
     /// Checks that an object lives here, and returns what a call to the provider needs, with the
     /// location to record afterwards. An object without a location is admitted anywhere.
     pub(crate) fn admit(&self, handle: &Handle) -> Result<AdmittedObject, LocationMismatch> {
+        if let Some(recorded) = handle.location() {
+            self.check(recorded)?;
+        }
+        self.admit_with_any_login(handle)
+    }
+
+    /// Like [`Self::admit`], but accepts a [change of login](Self::login_change). This is only for
+    /// calls that change no object, and whose result the caller compares with the record.
+    pub(crate) fn admit_with_any_login(
+        &self,
+        handle: &Handle,
+    ) -> Result<AdmittedObject, LocationMismatch> {
         let mut location = self.location.clone();
         if let (Some(recorded), Some(location)) = (handle.location(), &mut location) {
-            self.check(recorded)?;
+            self.check_with_any_login(recorded)?;
 
             // At an address that nobody has confirmed, the record keeps its location.
             if self.check_deletion(handle).is_err() {
                 location.clone_from(recorded);
             }
-            if self.is_detour {
+            if self.is_detour && self.login_change(recorded).is_none() {
                 location.login.clone_from(&recorded.login);
             }
             // A user who is not allowed to look up the account must not erase it for everyone else.
@@ -298,6 +330,16 @@ impl AdmittedObject {
 impl LocationMismatch {
     pub(crate) fn of_accounts(then: &str, now: &str) -> Self {
         Self::Different(format!("account: {then:?} -> {now:?}"))
+    }
+
+    /// The mismatch for an object that another login does not find as it is recorded. `change` is
+    /// the result of [`ProviderSite::login_change`].
+    pub(crate) fn of_login(change: &str) -> Self {
+        Self::Different(format!(
+            "{change}\nWith this login, objects are missing or differ from their records, so it \
+             may lead to another account. If they were deleted or changed by hand, apply once with \
+             the recorded login."
+        ))
     }
 
     /// The mismatch for a record without a location, if its object and all others of its instance
@@ -365,7 +407,7 @@ fn is_same_server(one: &Location, other: &Location) -> bool {
 pub(crate) fn is_same_address(one: &Location, other: &Location) -> bool {
     let ignored = is_same_server(one, other).then_some(SERVER);
     one.address == other.address
-        || differences(&one.address, &other.address, ignored).is_empty()
+        || address_differences(one, other, ignored).is_empty()
         || is_reached_by(one, other)
         || is_reached_by(other, one)
 }
@@ -407,11 +449,37 @@ fn route_differences(
     current: &Location,
     ignored: Option<&str>,
 ) -> Vec<String> {
-    let lines = differences(&recorded.address, &current.address, ignored);
+    let lines = address_differences(recorded, current, ignored);
     match (&recorded.servers, &current.servers) {
         (Some(then), Some(now)) if lines.is_empty() => server_differences(then, now),
         _ => lines,
     }
+}
+
+/// One line for each part in which two addresses differ, except `ignored`. A part that one address
+/// lacks may be among the details of its location, if its login takes that part from a file.
+fn address_differences(
+    recorded: &Location,
+    current: &Location,
+    ignored: Option<&str>,
+) -> Vec<String> {
+    let completed = |own: &Location, other: &Location| {
+        let mut address = own.address.clone();
+        for (name, value) in &own.details {
+            if other.address.contains_key(name) {
+                address.entry(name.clone()).or_insert_with(|| value.clone());
+            }
+        }
+        address
+    };
+    if recorded.details.is_empty() && current.details.is_empty() {
+        return differences(&recorded.address, &current.address, ignored);
+    }
+    differences(
+        &completed(recorded, current),
+        &completed(current, recorded),
+        ignored,
+    )
 }
 
 /// One line for each detail that both locations have with different values.
@@ -627,6 +695,23 @@ mod tests {
             let handle = Handle::try_from(stored(then)).unwrap();
             assert_eq!(now.admit(&handle).unwrap().location, shop.location);
         }
+    }
+
+    #[test]
+    fn a_detail_stands_in_for_a_part_of_the_address() {
+        let from_file = |region: &str| {
+            let mut site = site("", "me");
+            let location = site.location.as_mut().unwrap();
+            location.address.clear();
+            location.details.insert("region".into(), region.into());
+            site
+        };
+        assert_eq!(verdict(&from_file("a"), &site("a", "me")), "own\nbytes");
+        assert_eq!(verdict(&site("a", "me"), &from_file("a")), "own\nbytes");
+        assert_eq!(
+            verdict(&site("a", "me"), &from_file("b")),
+            r#"region: "a" -> "b""#
+        );
     }
 
     fn confirmed(site: ProviderSite) -> ProviderSite {

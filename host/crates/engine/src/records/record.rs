@@ -122,6 +122,11 @@ impl Record {
         self.objects().filter_map(|object| object.handle.location())
     }
 
+    /// The recorded location of the current object.
+    pub(crate) fn current_location(&self) -> Option<&Location> {
+        self.object.as_ref()?.handle.location()
+    }
+
     /// Whether the record has a current object without a location.
     pub(crate) fn lacks_location(&self) -> bool {
         self.object

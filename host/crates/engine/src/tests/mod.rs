@@ -30,6 +30,7 @@ mod instances;
 mod interrupts;
 mod lifecycle;
 mod locations;
+mod login_changes;
 mod losses;
 mod many;
 mod moves;

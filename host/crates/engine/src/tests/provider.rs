@@ -87,6 +87,8 @@ pub(super) struct World {
     pub(super) has_locations: bool,
     pub(super) schema_version: u64,
     pub(super) account: Option<String>,
+    /// The login of every instance that has no token.
+    pub(super) profile: Option<String>,
     pub(super) connection: Connection,
     /// The hash of the files that a resource with a `note` reads.
     pub(super) files: Option<[u8; 32]>,
@@ -619,7 +621,13 @@ impl Providers for Fakes {
                 .as_str()
                 .map(|region| ("region".to_owned(), region.to_owned())),
         );
-        self.0.lock().unwrap().has_locations.then_some(location)
+        let world = self.0.lock().unwrap();
+        if let Some(profile) = &world.profile
+            && config.attribute("token").is_null()
+        {
+            location.login.insert("profile".into(), profile.clone());
+        }
+        world.has_locations.then_some(location)
     }
 
     fn connection(&self, _: &ProviderBinding, _: &Value) -> Connection {

@@ -13,6 +13,7 @@ use pravo_model::{Address, Dependencies, Location, Path, Value};
 
 use crate::bodies::{Body, BodyRole};
 use crate::providers::known_config::KnownConfig;
+use crate::providers::resemblance::Resemblance;
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::FingerprintMatch;
 use crate::records::{Handle, Head, LastRead, Record};
@@ -46,6 +47,7 @@ pub(crate) struct Node {
     /// Whether its record has no location even though its provider has locations, and no read has
     /// confirmed one.
     pub(crate) lacks_location: bool,
+    pub(crate) login: RecordedLogin,
     /// Whether its record has got a new location, which has yet to be written.
     pub(crate) is_relocated: bool,
     /// Whether it is a pure data source that depends on a change. It does not wait for that, but
@@ -94,6 +96,22 @@ pub(crate) struct Node {
     /// Kept only until its dependencies are decided.
     pub(crate) body: Option<Box<Body>>,
     pub(crate) outcome: Option<NodeOutcome>,
+}
+
+/// How the login in a node's record compares with that of its provider.
+pub(crate) enum RecordedLogin {
+    /// No provider has looked at the record, or it has no location.
+    NotCompared,
+    /// The login is the same, or the account is.
+    Same,
+    Other(Box<ReadWithOtherLogin>),
+}
+
+/// A read with another login than the recorded one, which has found an object.
+pub(crate) struct ReadWithOtherLogin {
+    /// How the logins differ.
+    pub(crate) change: String,
+    pub(crate) resemblance: Resemblance,
 }
 
 /// Whether the plan has read the object of a resource.
@@ -269,6 +287,7 @@ impl Node {
             has_input_files: false,
             expires: false,
             lacks_location: false,
+            login: RecordedLogin::NotCompared,
             is_relocated: false,
             passes_on_wait: false,
             instance: None,

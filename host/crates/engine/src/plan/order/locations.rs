@@ -19,7 +19,7 @@ use crate::diagnostics::some_of;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::hold::hold;
 use crate::plan::graph::node::{
-    HoldReason, Node, NodeId, NodeOutcome, ReadStatus, RecordWrite, VisitedNode,
+    HoldReason, Node, NodeId, NodeOutcome, ReadStatus, RecordWrite, RecordedLogin, VisitedNode,
 };
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::providers::pool::ProviderPool;
@@ -64,8 +64,11 @@ pub(crate) fn hold_displaced(
     }
 
     // New objects would end up in a different location from the existing ones, and whatever data
-    // sources found there would change other resources.
-    let is_misled = |node: &Node| node.kind == Kind::Data || is_new(node);
+    // sources found there would change other resources. What another login has found may be a
+    // namesake.
+    let is_misled = |node: &Node| {
+        node.kind == Kind::Data || is_new(node) || matches!(node.login, RecordedLogin::Other(_))
+    };
     // If the new default is a mistake, so are the changes that came with it.
     let mut doubtful: HashSet<_> = draft.report.followed.iter().collect();
     // What a record without a location has found there may be a namesake.
@@ -160,7 +163,7 @@ fn compare_skipped_records(
             // A record that only follows its provider says nothing about the others.
             let is_typical = record
                 .locations()
-                .all(|one| provider.site.check(one).is_ok());
+                .all(|one| provider.site.check_with_any_login(one).is_ok());
             let compared = found.insert(check_unvisited_record(
                 &dispatcher.pool,
                 &provider.site,
@@ -280,37 +283,52 @@ fn recorded_accounts(draft: &DraftPlan<'_>) -> Result<BTreeMap<Address, String>,
     Ok(accounts)
 }
 
-/// Checks that the record of a node that the plan has not visited is at `site`. As in a visit, the
-/// record may follow its provider to another default, such as a region.
+/// Checks that the record of a node that the plan has not visited is at `site`. Another login is
+/// left to `run::login_changes`.
 fn check_unvisited_record(
     pool: &ProviderPool,
     site: &ProviderSite,
     node: &Node,
     mut record: Record,
 ) -> Result<(), LocationMismatch> {
-    let check = |record: &Record| record.locations().try_for_each(|one| site.check(one));
-    if check(&record).is_err()
+    follow_provider(pool, site, node, &mut record);
+    record
+        .locations()
+        .try_for_each(|one| site.check_with_any_login(one))
+}
+
+/// Lets the record of a node that the plan has not visited follow its provider to another default,
+/// such as a region, as it would in a visit.
+pub(crate) fn follow_provider(
+    pool: &ProviderPool,
+    site: &ProviderSite,
+    node: &Node,
+    record: &mut Record,
+) {
+    let is_elsewhere = record
+        .locations()
+        .any(|one| site.check_with_any_login(one).is_err());
+    if is_elsewhere
         && let Some(current) = site.location()
-        && let Ok(subject) = Subject::of_record(pool, &record)
+        && let Ok(subject) = Subject::of_record(pool, record)
     {
         let config = if node.is_declared {
             node.own_location.as_deref().cloned().unwrap_or_default()
         } else {
-            subject.recorded_own_location(&record)
+            subject.recorded_own_location(record)
         };
-        subject.follow_provider(&mut record, Some(&config), current);
+        subject.follow_provider(record, Some(&config), current);
     }
-    check(&record)
 }
 
 /// Whether the plan creates or imports an object at a node that had none.
-fn is_new(node: &Node) -> bool {
+pub(crate) fn is_new(node: &Node) -> bool {
     node.visited()
         .is_some_and(|visited| visited.action == Action::Create || visited.import.is_some())
 }
 
 /// Whether a node is a resource whose record is not that of an uncertain create.
-fn has_object(node: &Node) -> bool {
+pub(crate) fn has_object(node: &Node) -> bool {
     node.kind == Kind::Resource
         && node
             .head

@@ -19,6 +19,7 @@ use crate::providers::pool::ProviderSlot;
 use crate::providers::services::RunServices;
 use crate::providers::subject::Subject;
 use crate::records::Record;
+use crate::records::location::LocationMismatch;
 use crate::records::{CurrentObject, Handle};
 use crate::run::observer::RunEvent;
 use crate::shape::without_write_only;
@@ -135,6 +136,8 @@ impl ResourceJob {
         key: &[u8; 32],
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Result<ExaminedResource, Failed> {
+        self.require_read_after_login_change(services, diagnostics)
+            .await?;
         if self.visit.plans_first
             && services.cached_read(self.subject.address()).is_none()
             && let Some(examined) =
@@ -172,6 +175,34 @@ impl ResourceJob {
             }
             _ => Ok(examined),
         }
+    }
+
+    /// Has the object read if it was recorded with another login, whatever its age and `-refresh`
+    /// say. Nothing else would show that both logins lead to the same account.
+    async fn require_read_after_login_change(
+        &mut self,
+        services: &RunServices,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<(), Failed> {
+        let Some((slot, record)) = self.slot.as_ref().zip(self.visit.record.as_ref()) else {
+            return Ok(());
+        };
+        if !self.is_of_same_provider(record) {
+            return Ok(());
+        }
+        let pool = &services.pool;
+        let Some(change) = pool.login_change(slot, record, diagnostics).await? else {
+            return Ok(());
+        };
+
+        // An object of another type would be deleted without a read.
+        if matches!(self.source, PriorSource::Retyped { .. }) {
+            diagnostics.push(LocationMismatch::Different(change).about(&record.address));
+            return Err(Failed);
+        }
+        self.visit.read = true;
+        self.visit.plans_first = false;
+        Ok(())
     }
 
     /// Plans the record without reading its object, and returns the result if that shows no change.
@@ -423,7 +454,7 @@ impl ResourceJob {
                     address: address.clone(),
                     id: self.subject.id(&recorded.value),
                 });
-                calls.read(recorded.clone()).await?
+                calls.read_with_any_login(recorded.clone()).await?
             }
             PriorSource::Converted(_) => recorded.clone(),
             _ => return Ok(None),
@@ -478,6 +509,10 @@ impl DeletionJob {
             return Ok(ExaminedDeletion::default());
         };
 
+        // Another login may lead to another account, where the deletion would hit a namesake.
+        let login_change = services.pool.login_change(slot, record, diagnostics);
+        let read = login_change.await?.is_some() || *read;
+
         let is_current = object.schema_version == subject.schema().version;
         if is_current && !read && !subject.schema().plans_destroy && config.is_none() {
             return Ok(ExaminedDeletion {
@@ -498,12 +533,12 @@ impl DeletionJob {
             value: recorded.clone(),
             handle: object.handle.clone(),
         };
-        if *read {
+        if read {
             services.observer.event(RunEvent::Refreshing {
                 address: subject.address().clone(),
                 id: subject.id(&recorded),
             });
-            current = calls.read(current).await?;
+            current = calls.read_with_any_login(current).await?;
         }
 
         let (disposal, handle) = if current.value.is_null() {

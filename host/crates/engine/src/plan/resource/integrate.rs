@@ -16,12 +16,15 @@ use super::jobs::JobResult;
 use crate::bodies::Body;
 use crate::bodies::ignore_changes::ignored_differences;
 use crate::plan::data::withheld::has_rules;
-use crate::plan::graph::node::{Node, NodeOutcome, ReadStatus, RecordWrite, VisitedNode};
+use crate::plan::graph::node::{
+    Node, NodeOutcome, ReadStatus, ReadWithOtherLogin, RecordWrite, RecordedLogin, VisitedNode,
+};
 use crate::plan::graph::report::PlanReport;
 use crate::providers::calls::{PlanVerdict, ResourcePlan};
 use crate::providers::instances::ProviderInstances;
 use crate::providers::known_config::KnownConfig;
-use crate::providers::pool::ProviderPool;
+use crate::providers::pool::{ProviderPool, ProviderSlot};
+use crate::providers::resemblance::Resemblance;
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::plan_key;
 use crate::records::{CurrentObject, Handle, LastRead, marks_after_read, recorded_marks};
@@ -102,6 +105,9 @@ impl Integrator<'_> {
             self.count_read(&visit);
         }
         let record = visit.record.as_ref();
+        if let Some((slot, record)) = slot.as_ref().zip(record) {
+            self.compare_login(slot, &subject, record, &recorded, current.as_ref());
+        }
         let mut visited = VisitedNode {
             reason,
             planned_from,
@@ -287,6 +293,38 @@ impl Integrator<'_> {
         Ok(self.outcome(visited))
     }
 
+    /// Notes whether the provider has the login of a record, and if not, what its read has found.
+    /// `recorded` is the record's object in the current schema.
+    fn compare_login(
+        &mut self,
+        slot: &ProviderSlot,
+        subject: &Subject,
+        record: &Record,
+        recorded: &Value,
+        current: Option<&CurrentObject>,
+    ) {
+        let Some(location) = record.current_location() else {
+            return;
+        };
+        if record.binding.package != slot.package() {
+            return;
+        }
+
+        let running = slot.running();
+        let site = running
+            .as_ref()
+            .map_or_else(|| self.pool.site(slot), |provider| &provider.site);
+        self.node.login = match site.login_change(location) {
+            None => RecordedLogin::Same,
+            Some(change) => RecordedLogin::Other(Box::new(ReadWithOtherLogin {
+                change,
+                resemblance: current.map_or(Resemblance::Different, |found| {
+                    Resemblance::of(subject, recorded, &found.value)
+                }),
+            })),
+        };
+    }
+
     /// Counts a recorded resource as read, skipped or within its refresh age.
     fn count_read(&mut self, visit: &ProviderVisit) {
         if visit.read {
@@ -457,6 +495,8 @@ impl Integrator<'_> {
             handle,
             disposal,
         } = examined;
+
+        self.compare_login(&job.slot, &subject, record, &recorded, current.as_ref());
 
         let reason = self.rules.mode.deletion_reason();
         let before = current

@@ -6,6 +6,7 @@
 //! | Why does a plan start over? | `passes` |
 //! | Which skipped objects are read after all? | `skipped` |
 //! | Are the skipped objects in the account of this login? | `accounts`, `samples` |
+//! | Does another login lead to the same objects, if no account shows that? | `login_changes` |
 //! | Which skipped objects may a change have affected in a synced state? | `affected` |
 //! | When can Terraform's records not be planned as they are stored? | `outdated_records` |
 //! | How do bodies become nodes? | `planner` |
@@ -28,6 +29,7 @@ mod destroy_order;
 mod document;
 mod extra_reads;
 mod finish;
+mod login_changes;
 mod outdated_records;
 mod passes;
 mod planner;

@@ -26,7 +26,7 @@ use pravo_model::specification::Output;
 use super::planner::{AbortedPass, Planner};
 use super::request::PlanRun;
 use super::surveyed::resolve_aliases;
-use super::{also_at, change, copies, deletion_reasons, destroy, finish};
+use super::{also_at, change, copies, deletion_reasons, destroy, finish, login_changes};
 use crate::diagnostics::locate;
 use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::conversation::{overlap, read_output};
@@ -150,6 +150,13 @@ async fn plan(
                 &mut learned.scope,
             )
             .await
+        };
+
+        let decided = match decided {
+            Ok(invocations) => Box::pin(login_changes::check(request, &mut planner))
+                .await
+                .map(|()| invocations),
+            Err(aborted) => Err(aborted),
         };
 
         match decided {

@@ -69,6 +69,19 @@ impl Dispatcher<'_> {
             Some(recorded)
         });
 
+        // With the presumed location, the record is read like any other whose login has changed.
+        if let Some(presumed) = &presumed
+            && site.login_change(presumed).is_some()
+            && !self.compares_account_later(record)
+            && let Some(object) = &mut record.object
+        {
+            object.handle.relocate(Some(presumed));
+            let node = draft.graph.node_mut(id);
+            node.lacks_location = false;
+            node.is_relocated = true;
+            return true;
+        }
+
         if self.instances.is_synced {
             draft.report.unlocated.push(UnlocatedRecord {
                 id,
@@ -88,5 +101,12 @@ impl Dispatcher<'_> {
         };
         draft.report.displaced.push((id, mismatch));
         false
+    }
+
+    /// Whether the end of the plan compares the provider's account for a record without a location.
+    fn compares_account_later(&self, record: &Record) -> bool {
+        let provider = self.instances.at(&record.instance);
+        self.instances.is_synced
+            && provider.is_some_and(|one| one.connection(&self.pool).names_account)
     }
 }
