@@ -49,10 +49,14 @@ pub(crate) fn google(settings: &ProviderSettings<'_>) -> Location {
 /// The subscription of Azure's providers. A subscription belongs to one tenant, so the tenant would
 /// add nothing.
 pub(crate) fn azure(settings: &ProviderSettings<'_>) -> Location {
-    let subscription = settings
+    in_azure(settings, "subscription", azure_subscription(settings))
+}
+
+/// The configured subscription, or else the one that the Azure CLI has selected.
+pub(crate) fn azure_subscription(settings: &ProviderSettings<'_>) -> Option<String> {
+    settings
         .get("subscription_id", &["ARM_SUBSCRIPTION_ID"])
-        .or_else(|| default_of_the_cli(settings, "id"));
-    in_azure(settings, "subscription", subscription)
+        .or_else(|| default_of_the_cli(settings, "id"))
 }
 
 /// The tenant of the provider for Entra ID.

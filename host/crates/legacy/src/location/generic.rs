@@ -334,6 +334,11 @@ impl Selector {
     }
 }
 
+/// The URL of a server, in the spelling that the address of a location has.
+pub(super) fn server_as_in_address(url: &str) -> String {
+    normalised(SelectorRole::Server, url.trim())
+}
+
 /// Removes credentials and differences in spelling from a URL, a host or a connection string.
 fn normalised(role: SelectorRole, value: &str) -> String {
     let is_pairs = value.split_once('=').is_some_and(|(key, _)| {

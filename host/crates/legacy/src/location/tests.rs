@@ -704,12 +704,17 @@ fn so_is_any_setting_that_names_a_granted_host() {
 #[test]
 fn openstack_takes_its_project_from_settings_variables_or_clouds_yaml() {
     let yaml = "# Ours\nclouds:\n  prod:\n    region_name: one\n    identity_api_version: 3\n    auth:\n      \
-                auth_url: https://id.example:5000/v3/\n      project_id: 0123\n      password: secret\n";
-    for text in [
-        yaml.to_owned(),
-        format!("\u{feff}{}", yaml.replace('\n', "\r\n")),
+                auth_url: https://id.example:5000/v3/\n      project_id: 0123\n      password: secret\n  \
+                any:\n    auth:\n      username: me\n";
+    for (file, text) in [
+        (".config/openstack/clouds.yaml", yaml.to_owned()),
+        (".config/openstack/clouds.yml", yaml.to_owned()),
+        (
+            "clouds.yml",
+            format!("\u{feff}{}", yaml.replace('\n', "\r\n")),
+        ),
     ] {
-        let machine = Machine::with(&[(".config/openstack/clouds.yaml", &text)]);
+        let machine = Machine::with(&[(file, &text)]);
         for (config, variables, expected) in [
             (
                 json!({}),
@@ -724,12 +729,23 @@ fn openstack_takes_its_project_from_settings_variables_or_clouds_yaml() {
             (
                 json!({}),
                 "OS_CLOUD=prod",
-                "https://id.example:5000 0123 one",
+                "id.example:5000/v3 https://id.example:5000 0123 one",
             ),
+            (
+                json!({}),
+                "OS_CLOUD=prod OS_PROJECT_NAME=shop",
+                "id.example:5000/v3 https://id.example:5000 0123 one",
+            ),
+            (
+                json!({}),
+                "OS_CLOUD=any OS_TENANT_NAME=bank OS_PROJECT_NAME=shop",
+                "shop",
+            ),
+            (json!({}), "OS_CLOUD=any OS_PROJECT_ID=1", "1"),
             (
                 json!({"cloud": "prod", "region": "two"}),
                 "OS_PROJECT_ID=1",
-                "https://id.example:5000 0123 two",
+                "id.example:5000/v3 https://id.example:5000 0123 two",
             ),
             (json!({"cloud": "missing"}), "", ""),
         ] {

@@ -6,7 +6,7 @@ use super::{DefaultGrants, GUESSED, NOTHING, Profile, TypePaths, UNKNOWN};
 use crate::gateway::services::GenericService;
 use crate::inputs::PathEvidence::Always;
 use crate::inputs::PathRole::Input;
-use crate::location::{AccountProbe, clouds};
+use crate::location::{AccountProbe, ProviderSettings, clouds};
 use crate::pure::DependsOn::Arguments;
 
 pub(super) const GRANTS: DefaultGrants = DefaultGrants {
@@ -35,12 +35,7 @@ pub(super) const RESOURCE_MANAGER: Profile = Profile {
     gateway: &GenericService::Azure,
     shared: "azurerm_client_config",
     location: Some(clouds::azure),
-    account: |_| {
-        Some(AccountProbe::new(
-            &["azurerm_client_config"],
-            &["subscription_id"],
-        ))
-    },
+    account: |settings| subscription_probe(settings, &["azurerm_client_config"]),
     classes: CLASSES,
     types: TypePaths {
         paths: &[(
@@ -58,12 +53,7 @@ pub(super) const API: Profile = Profile {
     grants: &[GRANTS],
     gateway: &GenericService::Azure,
     location: Some(clouds::azure),
-    account: |_| {
-        Some(AccountProbe::new(
-            &["azapi_client_config"],
-            &["subscription_id"],
-        ))
-    },
+    account: |settings| subscription_probe(settings, &["azapi_client_config"]),
     classes: CLASSES,
     ..UNKNOWN
 };
@@ -95,3 +85,13 @@ pub(super) const DEVOPS: Profile = Profile {
     },
     ..UNKNOWN
 };
+
+/// Asks for the subscription only if the location lacks it. Otherwise, the provider would start
+/// and log in just to repeat its own setting.
+fn subscription_probe(
+    settings: &ProviderSettings<'_>,
+    data_sources: &'static [&'static str],
+) -> Option<AccountProbe> {
+    let is_known = clouds::azure_subscription(settings).is_some();
+    (!is_known).then(|| AccountProbe::new(data_sources, &["subscription_id"]))
+}

@@ -6,7 +6,7 @@
 //! A type takes the first row that lists it, and `*` stands for any text. An attribute counts only
 //! if the installed version lets the code set it. List one only if the provider reads and deletes
 //! an object where its *record* says, because the engine then stops comparing that part of the
-//! location.
+//! location. If a row has two overrides for one part, the first that counts is used.
 //!
 //! These look alike, but need no row:
 //!
@@ -69,6 +69,8 @@ pub(super) const CONSUL: Rows = &[
     ),
 ];
 
+/// A type without the attribute `project`, such as a folder or a member of a bucket, is in no
+/// project or names it as part of its parent.
 pub(super) const GOOGLE: Rows = &[
     (
         "google_compute_firewall google_compute_global_* google_compute_image \
@@ -76,9 +78,12 @@ pub(super) const GOOGLE: Rows = &[
          google_folder google_folder_iam_* google_organization_iam_* google_project \
          google_project_iam_* google_project_service google_service_account \
          google_service_account_*",
-        &[Attribute("project"), Global("region")],
+        &[Attribute("project"), Global("project"), Global("region")],
     ),
-    ("*", &[Attribute("project"), Attribute("region")]),
+    (
+        "*",
+        &[Attribute("project"), Global("project"), Attribute("region")],
+    ),
 ];
 
 pub(super) const OPENSTACK: Rows = &[("*", &[Attribute("region")])];
@@ -104,7 +109,7 @@ pub fn location_overrides(
         let attribute = schema.attributes.get(name);
         attribute.is_some_and(|attribute| attribute.optional || attribute.required)
     };
-    super::of(provider)
+    let mut overrides: Vec<_> = super::of(provider)
         .overrides
         .iter()
         .find(|(types, _)| {
@@ -115,5 +120,7 @@ pub fn location_overrides(
         .into_iter()
         .flat_map(|(_, overrides)| overrides.iter().copied())
         .filter(|location_override| location_override.attribute().is_none_or(is_configurable))
-        .collect()
+        .collect();
+    overrides.dedup_by_key(|&mut (Attribute(part) | Global(part))| part);
+    overrides
 }

@@ -1,6 +1,7 @@
 use std::collections::BTreeSet;
 
-use pravo_model::schema::Kind;
+use pravo_model::schema::{Attribute, AttributeKind, Block, Kind};
+use pravo_model::{LocationOverride, Type};
 
 use super::*;
 
@@ -90,7 +91,57 @@ fn only_global_objects_ignore_the_default_of_their_provider() {
             &format!("{provider}_{type_name}"),
             &Default::default(),
         );
-        assert_eq!(!overrides.is_empty(), is_global, "{type_name}");
+        let has_no_region = overrides
+            .iter()
+            .any(|rule| *rule != LocationOverride::Global("project"));
+        assert_eq!(has_no_region, is_global, "{type_name}");
+    }
+}
+
+#[test]
+fn a_type_of_google_is_in_a_project_only_if_it_has_that_attribute() {
+    let mut project = Attribute::new(AttributeKind::Type(Type::String));
+    project.optional = true;
+    let with_project = Block {
+        attributes: [("project".into(), project)].into(),
+        ..Block::default()
+    };
+    let without_project = Block::default();
+
+    let own = LocationOverride::Attribute("project");
+    let [no_project, no_region] = ["project", "region"].map(LocationOverride::Global);
+    for (type_name, schema, expected) in [
+        (
+            "google_folder",
+            &without_project,
+            &[no_project, no_region][..],
+        ),
+        (
+            "google_storage_bucket_iam_member",
+            &without_project,
+            &[no_project],
+        ),
+        ("google_compute_network", &with_project, &[own, no_region]),
+        ("google_storage_bucket", &with_project, &[own]),
+    ] {
+        for provider in ["hashicorp/google", "hashicorp/google-beta"] {
+            let found = overrides::location_overrides(provider, type_name, schema);
+            assert_eq!(found, expected, "{type_name}");
+        }
+    }
+}
+
+#[test]
+fn azure_is_asked_for_the_subscription_only_if_no_setting_has_it() {
+    let root = std::path::Path::new(".");
+    let config = pravo_model::Value::Null;
+    for name in ["hashicorp/azurerm", "azure/azapi"] {
+        for (variable, is_asked) in [("ARM_SUBSCRIPTION_ID", false), ("ARM_CLIENT_ID", true)] {
+            let environment = Environment::from_iter([(variable, "1")]);
+            let connection =
+                crate::connection(name, &Default::default(), root, &config, &environment);
+            assert_eq!(connection.names_account, is_asked, "{name} {variable}");
+        }
     }
 }
 
