@@ -27,6 +27,9 @@ use crate::login::{self, Issued, Login, LoginError, LoginFailure};
 
 const LOG_IN: &str =
     "Log in with az login, or set the variables of a service principal or of an access key.";
+const NO_OIDC_TOKEN: &str = "ARM_USE_OIDC is set, but there is no token: GitHub Actions needs the \
+                             permission id-token: write, and Azure Pipelines needs \
+                             SYSTEM_ACCESSTOKEN in the step's env";
 const SCOPE: &str = "https://storage.azure.com/.default";
 
 /// The variables that give access to an account without a principal.
@@ -56,6 +59,7 @@ pub fn terraform_credentials(
     let source =
         match AzureSource::of_terraform(&Config(MicrosoftAzureBuilder::new()), cloud, network)? {
             Some(source) => source,
+            None if asks_for_oidc(environment) => AzureSource::instead_of_oidc(environment)?,
             None if environment.flag("ARM_USE_CLI") == Some(false) => {
                 return Err("use_cli is false, and no other login is configured".to_owned());
             }
@@ -158,6 +162,9 @@ impl AzureSource {
             ));
         }
 
+        if asks_for_oidc(environment) {
+            return Self::instead_of_oidc(environment);
+        }
         Ok(match environment.flag("ARM_USE_CLI") {
             Some(true) => Self::Cli(terraform_tenant(environment)),
             choice => Self::Default {
@@ -166,6 +173,15 @@ impl AzureSource {
                 uses_cli: OnceLock::new(),
             },
         })
+    }
+
+    /// The login if OIDC is asked for, but there is no token. It is never the machine's identity,
+    /// because a job that lacks its token must not go on as its runner.
+    fn instead_of_oidc(environment: &Environment) -> Result<Self, String> {
+        if environment.flag("ARM_USE_CLI") == Some(false) {
+            return Err(NO_OIDC_TOKEN.to_owned());
+        }
+        Ok(Self::Cli(terraform_tenant(environment)))
     }
 
     /// Checks the `ARM_*` variables in the same order as Terraform's backend.
@@ -201,6 +217,19 @@ impl AzureSource {
     }
 }
 
+fn asks_for_oidc(environment: &Environment) -> bool {
+    environment.flag("ARM_USE_OIDC") == Some(true)
+}
+
+/// The advice if `az` has no credentials. In a pipeline, the cause is rather a missing OIDC token.
+fn help_for_cli(environment: &Environment) -> String {
+    if asks_for_oidc(environment) {
+        format!("{NO_OIDC_TOKEN}. Outside a pipeline, log in with az login.")
+    } else {
+        LOG_IN.to_owned()
+    }
+}
+
 fn terraform_tenant(environment: &Environment) -> Option<String> {
     environment.value(&["ARM_TENANT_ID"])
 }
@@ -213,7 +242,7 @@ impl Login for AzureLogin {
         let of_cli = |failure: LoginError| {
             failure.explain(
                 "az account get-access-token returned no credentials",
-                LOG_IN,
+                help_for_cli(&self.environment),
             )
         };
         let environment = &self.environment;

@@ -80,6 +80,7 @@ fn each_source_ranks_as_in_terraform() {
             &format!("ARM_USE_OIDC=true | {pipelines}"),
             "arm<connection",
         ),
+        ("ARM_USE_OIDC=true", "clitenant"),
         ("ARM_USE_MSI=true", "managedarm"),
         ("", "managed"),
         ("IDENTITY_ENDPOINT=$URL/no-identity", "clitenant"),
@@ -142,6 +143,7 @@ fn a_failed_login_is_explained_and_no_other_is_tried() {
         "ARM_CLIENT_SECRET=s3cr3t",
         "ARM_CLIENT_CERTIFICATE=s3cr3t",
         "ARM_USE_OIDC=true",
+        "ARM_USE_OIDC=true | ARM_USE_CLI=false",
         &format!(
             "{ARM} | ARM_USE_OIDC=true | ARM_OIDC_REQUEST_URL=$URL/none | \
              ARM_OIDC_REQUEST_TOKEN=s3cr3t"
@@ -196,6 +198,7 @@ fn terraforms_backend_looks_up_the_account_key() {
     team.run("init", "").exits(0);
     for login in [
         "",
+        "ARM_USE_OIDC=true",
         "ARM_SUBSCRIPTION_ID=sub | ARM_CLIENT_SECRET=s3cr3t",
         "ARM_SUBSCRIPTION_ID=sub | ARM_USE_OIDC=true | ARM_OIDC_TOKEN=s3cr3t",
         "ARM_SUBSCRIPTION_ID=sub | ARM_USE_MSI=true",

@@ -277,8 +277,8 @@ fn a_state_in_s3_has_one_successor_and_is_read_only_from_an_allowed_account() {
 
 #[test]
 fn sharing_drops_no_setting_of_the_backend_silently() {
-    let settings =
-        "storage_account_name = \"a\"\ncontainer_name = \"c\"\nkey = \"k\"\nuse_oidc = true";
+    let settings = "storage_account_name = \"a\"\ncontainer_name = \"c\"\nkey = \"k\"\n\
+                    use_oidc = true\nuse_cli = false";
     let Some(project) = Project::new(&[("backend.tf", &backend("azurerm", settings))]) else {
         return;
     };

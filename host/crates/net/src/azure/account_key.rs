@@ -11,7 +11,7 @@ use serde::Deserialize;
 use url::Url;
 
 use super::principal::Principal;
-use super::{ACCOUNT_SECRETS, Cloud, Config, LOG_IN, cli_token, terraform_tenant};
+use super::{ACCOUNT_SECRETS, Cloud, Config, LOG_IN, cli_token, help_for_cli, terraform_tenant};
 use crate::command::SecretCommand;
 use crate::login::names::label;
 use crate::login::network::Network;
@@ -95,7 +95,11 @@ impl AccountKeyLookup {
                 .await
                 .map(|printed| printed.access_token),
         };
-        token.map_err(|failure| failure.explain("cannot log in to Azure Resource Manager", LOG_IN))
+        let help = match self.principal {
+            Some(_) => LOG_IN.to_owned(),
+            None => help_for_cli(environment),
+        };
+        token.map_err(|failure| failure.explain("cannot log in to Azure Resource Manager", help))
     }
 
     /// Gets a token for Resource Manager from the managed identity. `object_store` can ask only for

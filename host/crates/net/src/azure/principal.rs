@@ -16,7 +16,8 @@ pub(super) enum Principal {
 }
 
 impl Principal {
-    /// Checks the variables in the same order as Terraform's backend.
+    /// Checks the variables in the same order as Terraform's backend. Like that, it passes over
+    /// OIDC if there is no token, so that a pipeline's settings also work with `az` on a laptop.
     pub(super) fn from_variables(
         config: &Config,
         cloud: Cloud,
@@ -69,13 +70,6 @@ impl Principal {
         }
         if environment.flag("ARM_USE_MSI") == Some(true) {
             return Ok(Some(Self::Managed { client_id }));
-        }
-        if environment.flag("ARM_USE_OIDC") == Some(true) {
-            return Err(
-                "ARM_USE_OIDC is set, but there is no token: GitHub Actions needs the permission \
-                 id-token: write, and Azure Pipelines needs SYSTEM_ACCESSTOKEN in the step's env"
-                    .to_owned(),
-            );
         }
         Ok(None)
     }
