@@ -3,6 +3,7 @@
 mod bundled;
 mod doors;
 mod history;
+mod kubeconfigs;
 mod logins;
 mod missing_states;
 mod postgres;

@@ -50,6 +50,52 @@ pub(super) fn needs(
     Ok(needs)
 }
 
+/// Gives the login to a cluster the exec plugin and the proxy that an approval of the same login
+/// has. Earlier releases pinned those for the user's own kubeconfig too, and their lock files must
+/// stay valid as they are.
+pub(super) fn as_approved_before(service_needs: Needs, approved: &Grants) -> Needs {
+    let net = service_needs.net.iter().map(|host| {
+        let earlier = approved.net.iter().filter(|one| one.includes(host));
+        // An approval without those settings needs no help, so it is preferred.
+        earlier
+            .filter_map(|one| with_plugin_and_proxy_of(host, one))
+            .min_by_key(|one| {
+                one.terms()
+                    .provider_login()
+                    .map(|login| login.settings.len())
+            })
+            .unwrap_or_else(|| host.clone())
+    });
+    Needs {
+        net: net.collect(),
+        ..service_needs
+    }
+}
+
+/// `host` with the settings `exec` and `proxy` of `approved`, if both are logins to a cluster that
+/// differ in nothing else.
+fn with_plugin_and_proxy_of(host: &Host, approved: &Host) -> Option<Host> {
+    let earlier = approved.terms().provider_login()?;
+    let mut terms = host.terms().clone();
+    let Some(ExtendedCredential::Provider(login)) = &mut terms.extended else {
+        return None;
+    };
+    for name in ["exec", "proxy"] {
+        if let Some(value) = earlier.settings.get(name) {
+            let setting = login.settings.entry(name.to_owned());
+            setting.or_insert_with(|| value.clone());
+        }
+    }
+
+    // The entries for `$allow` are added later, and are compared then.
+    let mut expected = earlier.clone();
+    expected
+        .settings
+        .retain(|name, _| !name.starts_with("$allow."));
+    let is_same_login = login.service == Service::Kubernetes && *login == expected;
+    is_same_login.then(|| host.with_terms(terms))
+}
+
 /// Records in the login of a host that `$allow` has an empty `env` or `fs`. Without its usual
 /// variables or files, a provider falls back to other credentials of the operator, so the empty
 /// list needs approval too.
@@ -261,6 +307,31 @@ mod tests {
             &Environment::default(),
         )
         .map_or_else(|error| error, |needs| needs.to_string())
+    }
+
+    #[test]
+    fn an_approval_with_a_plugin_still_approves_the_users_own_kubeconfig() {
+        let cluster = |settings: &str| -> Needs {
+            let login = format!(r#"{{"service": "kubernetes", "settings": {{{settings}}}}}"#);
+            let host = format!(r#"{{"host": "c.example", "credential": {{"provider": {login}}}}}"#);
+            serde_json::from_str(&format!(r#"{{"net": [{host}]}}"#)).unwrap()
+        };
+        let approved = cluster(r#""authority": "a", "exec": "aws 1", "proxy": "p""#);
+        for (settings, is_approved) in [
+            (r#""authority": "a""#, true),
+            (r#""authority": "a", "exec": "aws 1""#, true),
+            (r#""authority": "a", "exec": "aws 2""#, false),
+            (r#""authority": "a", "context": "prod""#, false),
+            (r#""authority": "b""#, false),
+        ] {
+            let needs = as_approved_before(cluster(settings), &approved);
+            let expected = if is_approved {
+                approved.clone()
+            } else {
+                cluster(settings)
+            };
+            assert_eq!(needs, expected);
+        }
     }
 
     #[test]

@@ -202,6 +202,10 @@ pub(crate) fn needs(
         schema,
         config,
     ))?;
+    let service_needs = match &program.gateway {
+        Some(options) => grants::as_approved_before(service_needs, &options.approved),
+        None => service_needs,
+    };
     grants::needs(service_needs, allow, config, &program.environment)
 }
 
@@ -347,7 +351,7 @@ fn approved_access(
 ) -> Result<(Grants, Login), String> {
     let service = profile::of(&program.name).gateway;
     let config = instance.settings.config;
-    let own = service.needs(instance)?;
+    let own = grants::as_approved_before(service.needs(instance)?, &options.approved);
     let needs = grants::needs(own.clone(), allow, config, &program.environment)?;
     let grants = grants::approved(needs, allow, config, &program.environment, options)?;
     // A recording is played back without credentials.

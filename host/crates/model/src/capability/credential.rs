@@ -112,13 +112,26 @@ pub struct Cluster {
     pub server: String,
     /// `system`, `unverified`, or the hash of the certificate authority.
     pub authority: String,
-    /// The kubeconfig's proxy, without its password.
+    /// The kubeconfig's proxy, without its password. It is left out for the user's own kubeconfig.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proxy: Option<String>,
     /// The exec plugin's command, and a hash of its arguments and environment, which may hold
-    /// secrets.
+    /// secrets. It is left out for the user's own kubeconfig.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub exec: Option<String>,
+}
+
+impl Cluster {
+    /// Whether an approval of this cluster also approves `wanted`, which may do without the proxy
+    /// or the plugin.
+    #[doc(hidden)]
+    pub fn covers(&self, wanted: &Self) -> bool {
+        self.selector == wanted.selector
+            && self.server == wanted.server
+            && self.authority == wanted.authority
+            && (wanted.proxy.is_none() || self.proxy == wanted.proxy)
+            && (wanted.exec.is_none() || self.exec == wanted.exec)
+    }
 }
 
 impl fmt::Display for SecretSource {

@@ -162,7 +162,7 @@ impl Capabilities {
             Capability::Read(rule) => self.reads.contains(rule),
             Capability::Proxy(wanted) => self.proxies.iter().any(|host| host.covers(wanted)),
             Capability::Kubeconfig => self.kubeconfig,
-            Capability::Cluster(cluster) => self.clusters.contains(cluster),
+            Capability::Cluster(wanted) => self.clusters.iter().any(|one| one.covers(wanted)),
         }
     }
 

@@ -6,6 +6,7 @@ mod file;
 pub mod lenient;
 mod login;
 mod overrides;
+mod ownership;
 mod pod;
 #[doc(hidden)]
 pub mod referenced;
@@ -83,6 +84,20 @@ impl KubeContext {
     /// # Errors
     /// If there is no kubeconfig, it is malformed, or it does not contain the context.
     pub fn load(
+        selector: &ClusterSelector,
+        root: &Path,
+        environment: &Environment,
+    ) -> Result<Self, KubeconfigError> {
+        let mut context = Self::read_selected(selector, root, environment)?;
+        if context.is_users_own(root, environment) {
+            context.cluster.exec = None;
+            context.cluster.proxy = None;
+        }
+        Ok(context)
+    }
+
+    /// Reads the kubeconfigs that the selector names, or else those that the environment does.
+    fn read_selected(
         selector: &ClusterSelector,
         root: &Path,
         environment: &Environment,
@@ -349,7 +364,11 @@ impl KubeContext {
     /// # Errors
     /// If it has changed, or was never approved.
     pub fn check(&self, approved: &Grants) -> Result<(), KubeconfigError> {
-        if approved.clusters.contains(&self.cluster) {
+        if approved
+            .clusters
+            .iter()
+            .any(|one| one.covers(&self.cluster))
+        {
             return Ok(());
         }
         let found = Box::new(self.cluster.clone());
@@ -363,7 +382,7 @@ impl KubeContext {
             None => return Err(KubeconfigError::NotApproved(found)),
             Some(pinned) if pinned.server != found.server => "server",
             Some(pinned) if pinned.authority != found.authority => "certificate authority",
-            Some(pinned) if pinned.proxy != found.proxy => "proxy",
+            Some(pinned) if found.proxy.is_some() && pinned.proxy != found.proxy => "proxy",
             Some(_) => "exec command",
         };
         Err(KubeconfigError::Changed { part, found })

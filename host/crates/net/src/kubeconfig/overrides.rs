@@ -80,7 +80,20 @@ impl Overrides {
             }),
             users: only(user),
         };
-        KubeContext::select(&merged, &ClusterSelector::default(), &self.kubeconfigs).map(Some)
+        let mut context =
+            KubeContext::select(&merged, &ClusterSelector::default(), &self.kubeconfigs)?;
+
+        // What the provider's own settings say stays pinned, and so does a login that they send to
+        // another server.
+        if self.server.is_none() && context.is_users_own(root, environment) {
+            if self.exec.is_none() {
+                context.cluster.exec = None;
+            }
+            if self.proxy_url.is_none() {
+                context.cluster.proxy = None;
+            }
+        }
+        Ok(Some(context))
     }
 
     /// Reads the kubeconfigs, and returns the selected cluster and user.

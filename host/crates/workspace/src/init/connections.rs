@@ -254,7 +254,8 @@ impl ApprovalUsage {
             .map(|host| format!("host {host}{}", host.with_requests(None).terms()));
         let clusters = approved
             .clusters
-            .difference(&self.used.clusters)
+            .iter()
+            .filter(|one| !self.used.clusters.iter().any(|used| one.covers(used)))
             .map(ToString::to_string);
         for unused in hosts.chain(clusters) {
             note_unused(loader, &unused);
@@ -488,7 +489,8 @@ fn approve_clusters_and_proxies(
     let mut lines = Vec::new();
     for context in contexts {
         let new = context.cluster();
-        if approved.clusters.insert(new.clone()) {
+        if context.check(approved).is_err() {
+            approved.clusters.insert(new.clone());
             lines.push(format!("needs {new}"));
             lines.extend(
                 context

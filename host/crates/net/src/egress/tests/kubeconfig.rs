@@ -490,3 +490,34 @@ async fn no_value_of_a_user_causes_a_panic() {
     ));
     client.plan(server.get()).await.unwrap();
 }
+
+#[test]
+fn a_providers_settings_pin_the_plugin_unless_the_kubeconfig_is_the_users_own() {
+    let machine = Client::with_authority(certified("a").cert.pem());
+    let user = "{exec: {apiVersion: v1, command: login}}";
+    machine.write("config", kubeconfig("https://a.example", user));
+    let file = machine.root.path().join("config");
+    let named = Environment::default().with_variable("KUBE_CONFIG_PATH", &file);
+    let root = tempfile::tempdir().unwrap();
+
+    let own_plugin = || crate::kubeconfig::ExecPlugin {
+        api_version: "v1".to_owned(),
+        command: "other".to_owned(),
+        args: Vec::new(),
+        env: Vec::new(),
+    };
+    for (root, environment, exec, is_pinned) in [
+        (root.path(), &named, None, false),
+        (root.path(), &named, Some(own_plugin()), true),
+        (root.path(), &Environment::default(), None, true),
+        (machine.root.path(), &named, None, true),
+    ] {
+        let overrides = crate::kubeconfig::Overrides {
+            kubeconfigs: vec![file.clone()],
+            exec,
+            ..Default::default()
+        };
+        let context = overrides.resolve(root, environment).unwrap().unwrap();
+        assert_eq!(context.cluster().exec.is_some(), is_pinned);
+    }
+}
