@@ -375,7 +375,8 @@ impl ProviderPool {
         Ok(provider.site.login_change(recorded))
     }
 
-    /// After [`ProviderPool::check_location`], checks that the objects of a record may be deleted there.
+    /// After [`ProviderPool::check_location`], checks that the objects of a record may be deleted
+    /// there.
     pub(crate) fn check_deletion(
         &self,
         slot: &ProviderSlot,

@@ -8,8 +8,8 @@
 //! was restored from a backup looks the same, so nothing is deleted or considered deleted there,
 //! and records keep their address, until `--relocate` or `--also-at` confirms the new one.
 //!
-//! At any of a server's confirmed addresses, a [`ProviderSite`] has the first of them as its own and lists
-//! the others. So a record is the same wherever it was written.
+//! At any of a server's confirmed addresses, a [`ProviderSite`] has the first of them as its own
+//! and lists the others. So a record is the same wherever it was written.
 //!
 //! Another login may lead to the same account or to another. Unless the accounts can be compared,
 //! such a login may only read the object. The result of that read has the new login, and is
