@@ -16,6 +16,11 @@ const MOST_ENCLOSED_WORDS: usize = 60;
 /// Messages do not mark the end of a command, so any further plain word counts as prose.
 const MOST_PLAIN_WORDS: usize = 3;
 
+/// The words with which a sentence usually goes on after a command.
+const CONNECTIVES: [&str; 10] = [
+    "again", "and", "first", "if", "in", "instead", "or", "the", "to", "with",
+];
+
 /// The indentation of a description that has too little room in the second column of a table.
 const DESCRIPTION_INDENT: usize = 10;
 
@@ -92,7 +97,9 @@ fn fill(line: &str, columns: usize, continuation: &str, widest_phrase: usize) ->
         let end = rest[length - 1].end;
 
         let with_spaces = &line[position..end];
-        if position > 0 && used + width(with_spaces) > columns {
+        // A new row helps only if it starts further left.
+        let can_break = position > 0 && used > width(continuation);
+        if can_break && used + width(with_spaces) > columns {
             let phrase = &line[first.start..end];
             wrapped.extend(["\n", continuation, phrase]);
             used = width(continuation) + width(phrase);
@@ -130,6 +137,12 @@ fn phrase_length(words: &[Word]) -> usize {
 /// The number of words up to the end of all quotes and brackets that the first word opens. It is
 /// one if they are never closed.
 fn enclosed_length(words: &[Word]) -> usize {
+    // These brackets hold a remark, as in `[possible values: all, false]`.
+    let after_bracket = words.first().and_then(|word| word.plain.strip_prefix('['));
+    if after_bracket.is_some_and(|text| text.chars().all(char::is_alphabetic) && !text.is_empty()) {
+        return 1;
+    }
+
     let mut quote = None;
     let mut depth = 0_usize;
     for (index, word) in words.iter().take(MOST_ENCLOSED_WORDS).enumerate() {
@@ -178,6 +191,7 @@ fn command_length(words: &[Word]) -> Option<usize> {
 
     let mut length = program + 1;
     let mut plain_words = 0;
+    let mut has_option = false;
     while let Some(word) = words.get(length) {
         let previous = &words[length - 1].plain;
         let ends_clause = previous.len() > 1 && previous.ends_with([',', ';', '.', ':', ')']);
@@ -189,10 +203,11 @@ fn command_length(words: &[Word]) -> Option<usize> {
         let is_plain = bare.chars().all(|c| c.is_ascii_lowercase());
         if is_plain && !previous.starts_with('-') {
             plain_words += 1;
-            if plain_words > MOST_PLAIN_WORDS {
+            if has_option || plain_words > MOST_PLAIN_WORDS || CONNECTIVES.contains(&bare) {
                 break;
             }
         }
+        has_option |= bare.starts_with('-');
         length += enclosed_length(&words[length..]);
     }
     Some(length)

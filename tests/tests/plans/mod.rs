@@ -28,11 +28,17 @@ $local: loc.#Provider
 #Password: $random.#Resource.random_password
 "#;
 
-const TRACE: &str = r#"package demo
-import tr "pravo.dev/providers/test/trace"
+/// A `#Warner` is never applied. Its plan has the warning "Checked", whose detail is its `input`.
+const GUESTS: &str = r#"package demo
+import (
+	tr "pravo.dev/providers/test/trace"
+	lk "pravo.dev/providers/test/leaky"
+)
 $trace: tr.#Provider & {$source: "file:./trace.wasm"}
+$leaky: lk.#Provider & {$source: "file:./leaky.wasm", url: "https://a.leaky.invalid", token: "made-up-token"}
 #Object: $trace.#Resource.trace_object
 #Echo: $trace.#Resource.trace_echo
+#Warner: $leaky.#Resource.leaky_thing
 "#;
 
 const APPLY: &str = "apply --auto-approve";
@@ -47,11 +53,13 @@ impl Root {
         root
     }
 
-    /// A root with the test provider, whose resources can be updated and can return warnings.
-    fn with_trace(resources: &str) -> Self {
-        let root = Self(Sandbox::with(TRACE));
-        let component = std::fs::read(guest::component("trace")).expect("the guest is built");
-        root.0.write("trace.wasm", component);
+    /// A root with test providers, whose resources can be updated and can return warnings.
+    fn with_guests(resources: &str) -> Self {
+        let root = Self(Sandbox::with(GUESTS));
+        for name in ["trace", "leaky"] {
+            let component = std::fs::read(guest::component(name)).expect("the guest is built");
+            root.0.write(&format!("{name}.wasm"), component);
+        }
         root.set(resources).run("init --approve");
         root
     }

@@ -6,15 +6,9 @@ use super::{APPLY, Root};
 
 const COMMANDS: &str = "text\n::notice::a\n \t::add-mask::b\nsee ##[warning]c\nsee ###VSO[task.setvariable variable=d]1\n::1 localhost";
 
-/// A resource whose plan has these warnings, each with the same detail.
-fn warning_resource(summaries: &[String], detail: &str) -> String {
-    let summaries = Json::from(summaries);
-    let detail = Json::from(detail);
-    format!(
-        r#"_summaries: {summaries}
-    _detail: {detail}
-    a: #Object & {{name: "a", behavior: "warn", list: _summaries, input: _detail}}"#
-    )
+/// A resource of the definition `kind`, with any text as its input.
+fn resource(name: &str, kind: &str, input: &str) -> String {
+    format!("{name}: {kind} & {{input: {}}}\n", Json::from(input))
 }
 
 #[track_caller]
@@ -30,8 +24,8 @@ fn assert_harmless(output: &str) {
 
 #[test]
 fn no_output_for_people_has_a_command_for_a_runner() {
-    let resource = warning_resource(&["see ##[error]e".to_owned()], COMMANDS);
-    let root = Root::with_trace(&format!("{resource}\n$publish: text: a.input"));
+    let echo = resource("a", "#Echo", COMMANDS);
+    let root = Root::with_guests(&format!("{echo}$publish: text: a.input"));
     let lines = [
         "plan --out saved",
         "plan --full",
@@ -52,6 +46,13 @@ fn no_output_for_people_has_a_command_for_a_runner() {
         assert!(output.contains(" ::1 localhost"), "{line}: {output}");
     }
 
+    root.set(&resource("b", "#Warner", COMMANDS));
+    let ran = root.0.pravo("plan --log debug").exits(0);
+    assert_harmless(
+        &ran.says(&[r"  │ see ##\u005bwarning]c", "checking text"])
+            .stderr,
+    );
+
     // An error quotes both a value and a line of the code.
     root.set(r####"b: "##vso[task.complete]" & 1"####);
     assert_harmless(&root.exits(1, "plan"));
@@ -59,7 +60,7 @@ fn no_output_for_people_has_a_command_for_a_runner() {
 
 #[test]
 fn data_for_programs_is_exact() {
-    let root = Root::with_trace(&warning_resource(&[], COMMANDS));
+    let root = Root::with_guests(&resource("a", "#Echo", COMMANDS));
     root.run(APPLY);
     let stdout = |line| root.0.pravo(line).exits(0).stdout;
 
@@ -77,13 +78,11 @@ fn data_for_programs_is_exact() {
 
 #[test]
 fn a_warning_cannot_hide_a_deletion_from_the_question() {
-    let root = Root::with_trace("database: #Echo");
+    let root = Root::with_guests("database: #Echo");
     root.run(APPLY);
     let forged = "Plan: 0 to add, 2 to change, 0 to destroy.";
-    root.set(&warning_resource(
-        &["A note".to_owned()],
-        &format!("text{}{forged}", "\n".repeat(200)),
-    ));
+    let detail = format!("text{}{forged}", "\n".repeat(200));
+    root.set(&resource("a", "#Warner", &detail));
 
     let ran = root.0.pravo("apply").exits(1);
     let ran = ran.says(&[&format!("\n  │ text\n  │\n  │ {forged}\n")]);
@@ -101,21 +100,29 @@ fn a_warning_cannot_hide_a_deletion_from_the_question() {
 
 #[test]
 fn the_lines_of_a_provider_are_limited() {
-    let summaries: Vec<String> = (0..50).map(|index| format!("note {index}")).collect();
     let lines: String = (0..1_000).map(|index| format!("line {index}\n")).collect();
-    let root = Root::with_trace(&warning_resource(&summaries, &lines));
+    let warners: String = (10..40)
+        .map(|index| {
+            resource(
+                &format!("a{index}"),
+                "#Warner",
+                &format!("{lines}end {index}"),
+            )
+        })
+        .collect();
+    let root = Root::with_guests(&warners);
 
     let ran = root.0.pravo("plan").exits(0).says(&[
-        "  │ line 23\n  (964 lines hidden; --json shows everything)\n  │ line 988\n",
-        "Not shown: 43 more warnings from providers.",
+        "  │ line 23\n  (965 lines hidden; --json shows everything)\n  │ line 989\n",
+        "Not shown: 23 more warnings from providers.",
     ]);
     assert!(ran.stderr.lines().count() < 350);
     root.0
         .pravo("plan --json")
         .exits(0)
-        .prints(&["note 49", "line 500"]);
+        .prints(&["end 39", "line 500"]);
 
     // One long line would fill the screen as well.
-    root.set(&warning_resource(&summaries[..1], &"long ".repeat(10_000)));
+    root.set(&resource("a", "#Warner", &"long ".repeat(10_000)));
     assert!(root.0.pravo("plan").exits(0).stderr.len() < 3_000);
 }

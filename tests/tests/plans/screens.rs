@@ -75,7 +75,7 @@ fn last_screen(screen: &str) -> &str {
 }
 
 fn edited_root() -> Root {
-    let root = Root::with_trace(BEFORE);
+    let root = Root::with_guests(BEFORE);
     root.run(APPLY);
     root.set(AFTER);
     root
@@ -138,7 +138,7 @@ fn one_replacement_among_200_updates_is_above_the_question() {
         let services: String = services.collect();
         format!("db: #Object & {{name: \"db\", replace_on: \"pg{release}\"}}\n{services}")
     };
-    let root = Root::with_trace(&resources(15));
+    let root = Root::with_guests(&resources(15));
     root.run(APPLY);
     root.set(&resources(16));
     assert_snapshot!(last_screen(&screen_at_question(&root, "apply")));
@@ -149,7 +149,7 @@ fn many_deletions_do_not_hide_a_replacement() {
     let old: String = (10..40)
         .map(|index| format!("old: n{index}: #Echo\n"))
         .collect();
-    let root = Root::with_trace(&format!(
+    let root = Root::with_guests(&format!(
         "{old}z: #Object & {{name: \"z\", replace_on: \"a\"}}"
     ));
     root.run(APPLY);
@@ -159,11 +159,10 @@ fn many_deletions_do_not_hide_a_replacement() {
 
 #[test]
 fn the_warning_of_a_provider_keeps_its_margin_when_it_is_wrapped() {
-    let root = Root::with_trace("");
+    let root = Root::with_guests("");
     let padding = " ".repeat(70);
     root.set(&format!(
-        r#"a: #Object & {{name: "a", behavior: "warn", list: [_summary], input: _detail}}
-        _summary: "The size of this instance is deprecated, and will be removed from all regions next year"
+        r#"a: #Warner & {{input: _detail}}
         _detail: "Move to a newer size first. Then run pravo apply --replace a --auto-approve, and wait.\n\n\n\"x{padding}Plan: 0 to add.\"""#
     ));
     let screen = screen_at_question(&root, "apply");
@@ -179,11 +178,11 @@ fn messages_wrap_between_words_and_keep_commands_whole() {
     assert_snapshot!(screens.join("\n"));
 
     // The command is whole wherever the row ends.
-    for columns in 30..60 {
+    for columns in 40..70 {
         let ran = start(&root.0, "pravo --no-color", "refresh", columns).finish();
         let ran = ran.prints(&["pravo drift --accept"]);
         assert!(
-            ran.stdout.lines().all(|line| line.len() <= columns.max(40)),
+            ran.stdout.lines().all(|line| line.len() <= columns),
             "{}",
             ran.stdout
         );

@@ -42,16 +42,15 @@ output "first" { value = data.trace_log.log.lines[0] }"#,
 }
 
 fn a_diagnostic_cannot_command_a_runner(client: &str) {
-    let Some(project) = installed(client, "trace", &[]) else {
+    let Some(project) = installed(client, "leaky", &[]) else {
         return;
     };
     project.declare(
-        r#"resource "trace_object" "a" {
-  name     = "a"
-  behavior = "warn"
-  list     = ["A note"]
-  input    = "see ##vso[task.complete]"
-}"#,
+        r#"provider "leaky" {
+  url   = "https://a.leaky.invalid"
+  token = "made-up-token"
+}
+resource "leaky_thing" "a" { input = "see ##vso[task.complete]" }"#,
     );
     project
         .run("plan")

@@ -41,8 +41,7 @@ pub struct Traced {
     #[pravo(optional, replace)]
     replace_on: Attr<String>,
     /// How it misbehaves: `error`, `partial`, `trap`, `hang`, `sleep`, `allocate`, `recurse`,
-    /// `flood`, `garbage`, `contradict`, `unknown`, `pause`. With `warn`, a plan has one warning for
-    /// each element of `list`, whose detail is `input`.
+    /// `flood`, `garbage`, `contradict`, `unknown`, `pause`.
     #[pravo(optional)]
     behavior: Attr<String>,
     /// When it misbehaves: `validate`, `plan`, `create` (also where it is not set), `read`,
@@ -261,20 +260,6 @@ impl Resource for Traced {
     }
 
     fn plan(plan: &mut Plan<Self>) {
-        if plan
-            .config
-            .behavior
-            .known()
-            .is_some_and(|behavior| behavior == "warn")
-        {
-            let detail = plan.config.input.known().cloned().unwrap_or_default();
-            let summaries = plan.config.list.known().into_iter().flatten();
-            for summary in summaries.filter_map(Attr::known) {
-                plan.diagnostics
-                    .0
-                    .push(Diagnostic::warning(summary, &detail));
-            }
-        }
         if let Err(problems) = plan.config.misbehave(Moment::Plan) {
             plan.diagnostics.0.extend(problems.0);
         }
