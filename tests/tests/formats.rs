@@ -293,6 +293,35 @@ fn activity_of_format_1_is_shown() {
         "plan   a: write build/zip  ok",
         "apply  b: POST http://127.0.0.1:28599/items  501",
     ]);
+
+    // This record has no version, so it may be of the one that is searched for.
+    sandbox
+        .pravo("state log --provider test/probe@1.4.2")
+        .exits(0)
+        .prints(&["test/probe@unknown"])
+        .says(&["have recorded no provider's version"]);
+}
+
+#[test]
+fn the_releases_in_a_history_and_in_a_plan_are_shown() {
+    let fixture = |name: &str| {
+        let fixtures = pravo_tests::support::sandbox::repository().join("tests/fixtures");
+        std::fs::read(fixtures.join(name)).unwrap()
+    };
+    let sandbox = Sandbox::with("package demo\n");
+    sandbox.write(
+        "pravo.state",
+        unpacked(&fixture("activity-1-release.state.gz")),
+    );
+    sandbox.write("saved.plan", fixture("format-2-provider-changes.plan"));
+    sandbox
+        .pravo("state log --provider acme/probe@3.4.0")
+        .exits(0)
+        .prints(&["acme/probe@3.4.0"]);
+    sandbox
+        .pravo("show saved.plan --markdown")
+        .exits(0)
+        .prints(&["acme/probe 3.4.0 → 3.6.0"]);
 }
 
 #[test]

@@ -53,14 +53,14 @@ fn check_installs_and_never_writes_the_lock_file() {
     sandbox
         .pravo("init --check")
         .exits(1)
-        .says(&["out of date", "needs approval for env TOKEN"]);
+        .says(&["out of date", "may read the environment variable TOKEN"]);
     assert_eq!(sandbox.read("pravo.lock"), Some(lock));
     assert!(
         sandbox
             .pravo("init --approve")
             .exits(0)
             .stdout
-            .contains("needs env TOKEN (approved)")
+            .contains("may read the environment variable TOKEN (approved)")
     );
 }
 
@@ -121,6 +121,25 @@ fn a_binary_is_hashed_only_after_it_has_changed() {
                 .says(&["is not the package that pravo.lock pins"])
         ),
         1
+    );
+}
+
+#[test]
+fn a_binary_that_is_large_is_announced_while_it_is_hashed() {
+    let Some(sandbox) = with_fixture("") else {
+        return;
+    };
+    let padding = executable(&sandbox.path().join("mirror"), "framework").with_file_name("padding");
+    fs::File::create(padding)
+        .unwrap()
+        .set_len(50_000_000)
+        .unwrap();
+    let init = sandbox.pravo(INIT).exits(0);
+    assert_eq!(
+        init.stderr.matches("Verifying test/framework (").count(),
+        1,
+        "{}",
+        init.stderr
     );
 }
 

@@ -72,20 +72,25 @@ fn run_page(page: &str) {
 
 /// The bundled provider `null`, with the manifest of `acme/thing`.
 pub fn thing(version: &str, needs: &str) -> Vec<u8> {
-    let section = pravo_registry::manifest::SECTION.as_bytes();
-    let mut bytes = pravo_registry::bundled::all()
+    let bytes = pravo_registry::bundled::all()
         .iter()
         .find(|bundled| bundled.name == "hashicorp/null")
         .unwrap()
         .bytes
         .to_vec();
+    with_manifest(bytes, "acme/thing", version, needs)
+}
+
+/// A component with another manifest.
+pub fn with_manifest(mut bytes: Vec<u8>, name: &str, version: &str, needs: &str) -> Vec<u8> {
+    let section = pravo_registry::manifest::SECTION.as_bytes();
     let own = bytes
         .windows(section.len())
         .position(|window| window == section)
         .unwrap();
     bytes[own] = b'_';
     let manifest =
-        format!(r#"{{"world":"0.2","name":"acme/thing","version":"{version}","needs":{needs}}}"#);
+        format!(r#"{{"world":"0.2","name":"{name}","version":"{version}","needs":{needs}}}"#);
     let contents = [&[section.len() as u8], section, manifest.as_bytes()].concat();
     // Two bytes of LEB128, which may be padded.
     let length = [contents.len() as u8 | 0x80, (contents.len() >> 7) as u8];

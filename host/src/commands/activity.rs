@@ -46,20 +46,25 @@ pub(super) fn run(context: &CommandContext, arguments: &Activity) -> Outcome {
     if arguments.json {
         let mut document = head("activity");
         document.insert("transaction".into(), id.into());
-        document.insert(
-            "providers".into(),
-            json!(report.as_ref().map(activity::to_json)),
-        );
+        // Until a transaction has ended, its record lacks the events, and so is not shown.
+        let complete = ended.and(report.as_ref());
+        document.insert("providers".into(), json!(complete.map(activity::to_json)));
         context.terminal.json(&document.into());
         return Ok(Done::Success);
     }
 
     let text = match (report, ended) {
-        (Some(report), _) => activity::to_text(&report),
+        (Some(report), Some(_)) => activity::to_text(&report),
+        (Some(report), None) => format!(
+            "It has not ended, so it has stored only which providers it started with.\n\n{}",
+            activity::to_text(&report)
+        ),
         (None, None) => "It has not ended, so it has stored no record.\n".to_owned(),
-        (None, Some(_)) => "It has no record. Either no provider used the network or a file, or \
-                            an earlier release of pravo ran it.\n"
-            .to_owned(),
+        (None, Some(_)) => {
+            "It has no record. Either it started no provider, or an earlier release \
+                            of pravo ran it.\n"
+                .to_owned()
+        }
     };
     let who = view
         .origin(TransactionId(id))?

@@ -124,11 +124,16 @@ enum Command {
         addresses: Vec<Address>,
     },
     /// List the transactions
-    #[command(after_help = "Example:\n  pravo state log")]
+    #[command(
+        after_help = "Examples:\n  pravo state log\n  pravo state log --provider acme/dns@1.4.2"
+    )]
     Log {
         /// List only transactions that changed these addresses or anything under them
         #[arg(value_name = "ADDR")]
         addresses: Vec<Address>,
+        /// List only transactions in which this provider, or this version of it, ran
+        #[arg(long, value_name = "NAME[@VERSION]")]
+        provider: Option<history::ProviderFilter>,
         /// Include runs that changed nothing
         #[arg(long)]
         all: bool,
@@ -338,9 +343,17 @@ pub(super) async fn run(
         } => edit::replace_provider(context, state, &from, &to, &addresses).await,
         Command::Log {
             addresses,
+            provider,
             all,
             json,
-        } => history::log(context, &*state.history()?, &addresses, all, json),
+        } => history::log(
+            context,
+            &*state.history()?,
+            &addresses,
+            provider.as_ref(),
+            all,
+            json,
+        ),
         Command::Diff {
             from,
             to,

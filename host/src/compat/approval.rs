@@ -5,6 +5,7 @@ pub mod environment {
     use pravo_registry::Lock;
 
     use crate::args::Evaluation;
+    use crate::commands::init::question::ApprovalQuestion;
     use crate::compat::workspace::Context;
     use crate::exit::Failure;
 
@@ -21,11 +22,10 @@ pub mod environment {
     ) -> Result<bool, Failure> {
         let context = context.startup().enter()?;
         crate::commands::init::approve_connections(
-            &context,
             &context.loader(evaluation),
+            &mut ApprovalQuestion::new(&context, without_asking),
             lock.as_lock_file(),
             pravo_workspace::init::connections::Data::Recorded,
-            without_asking,
         )
         .await
     }

@@ -15,8 +15,11 @@ const SECTIONS: [(Kind, &str); 4] = [
 
 pub(crate) fn to_json(report: &Report) -> Json {
     let provider = |activity: &ProviderActivity| {
+        let release = activity.provider.release.as_ref();
         json!({
             "provider": activity.provider.package,
+            "version": release.map(|release| &release.version),
+            "source": release.map(|release| &release.source),
             "hash": activity.provider.hash,
             "sandbox": activity.provider.sandbox,
             "instances": activity.instances,
@@ -30,7 +33,7 @@ pub(crate) fn to_json(report: &Report) -> Json {
 
 pub(crate) fn to_text(report: &Report) -> String {
     if report.providers.is_empty() {
-        return "No provider used the network or a file.\n".to_owned();
+        return "No provider was started.\n".to_owned();
     }
     report
         .providers
@@ -58,9 +61,13 @@ fn describe_provider(activity: &ProviderActivity) -> String {
         .map(String::as_str)
         .collect::<Vec<_>>()
         .join(", ");
+    let release = provider.release.as_ref();
+    let version = release
+        .map(|release| format!(" {}", release.version))
+        .unwrap_or_default();
     let mut lines = vec![
         format!(
-            "{}: {}, {sandbox}",
+            "{}: {}{version}, {sandbox}",
             if instances.is_empty() {
                 "Unconfigured"
             } else {
@@ -73,6 +80,7 @@ fn describe_provider(activity: &ProviderActivity) -> String {
             provider.hash.as_deref().unwrap_or("not pinned")
         ),
     ];
+    lines.extend(release.map(|release| format!("  Source: {}", release.source)));
 
     for (kind, title) in SECTIONS {
         let events: Vec<_> = events.iter().filter(|event| event.kind == kind).collect();

@@ -21,6 +21,7 @@ use super::text::{counted, plain_line};
 pub(super) const COMMENT_BYTES: usize = 60_000;
 const DESTRUCTIVE_BYTES: usize = 35_000;
 const WARNINGS_BYTES: usize = 6_000;
+const PROVIDERS_BYTES: usize = 6_000;
 const TAGS_BYTES: usize = 2_000;
 
 /// How many changes other than deletions and replacements are listed above the diff, and in how
@@ -41,6 +42,7 @@ pub fn plan_markdown(plan: &PlanDocument, is_partial: bool, show_sensitive: bool
         plan,
         ValueChanges::default(),
         None,
+        &[],
         is_partial,
         PlanFormat::new(View {
             show_sensitive,
@@ -55,6 +57,7 @@ pub(crate) fn full_markdown(plan: &Plan, format: PlanFormat) -> String {
         &plan.document,
         ValueChanges::of(plan),
         plan.provenance(),
+        plan.provider_changes(),
         plan.is_partial(),
         format,
     )
@@ -67,6 +70,7 @@ fn markdown(
     plan: &PlanDocument,
     values: ValueChanges<'_>,
     provenance: Option<&Provenance>,
+    provider_changes: &[String],
     is_partial: bool,
     format: PlanFormat,
 ) -> String {
@@ -85,6 +89,7 @@ fn markdown(
     let mut blocks = vec![format!("### {title}\n")];
     blocks.extend(provenance.map(state_and_tags));
     blocks.extend(is_partial.then(|| format!("{PARTIAL}\n")));
+    blocks.push(providers(provider_changes));
     blocks.push(warnings(&super::warnings::fold(&plan.warnings)));
     let (mut items, unlisted) = fitting(
         destructive.iter().map(list_item),
@@ -118,6 +123,20 @@ fn markdown(
     blocks.insert(1, caution(destructive.len(), unlisted, without_diff));
     blocks.retain(|block| !block.is_empty());
     blocks.join("\n")
+}
+
+/// Lists the providers that have changed, and their permissions.
+fn providers(changes: &[String]) -> String {
+    if changes.is_empty() {
+        return String::new();
+    }
+    let items = changes
+        .iter()
+        .map(|line| format!("- {}", code_span_within(line, LINE_BYTES)));
+    format!(
+        "**Providers have changed:**\n\n{}",
+        list(items, usize::MAX, PROVIDERS_BYTES)
+    )
 }
 
 /// Lists the warnings, with their details if there is room for all of those.
@@ -337,9 +356,13 @@ fn fitting(
 
 /// Puts text into a code span that it cannot close, on one line and truncated.
 pub(super) fn code_span(text: &str) -> String {
+    code_span_within(text, CODE_BYTES)
+}
+
+fn code_span_within(text: &str, most_bytes: usize) -> String {
     let text = truncated(
         &plain_line(&text.replace(char::is_control, " ")),
-        CODE_BYTES,
+        most_bytes,
     );
     let delimiter = backticks(&text, 1);
     let padding = if text.contains('`') { " " } else { "" };

@@ -186,7 +186,7 @@ fn a_grant_in_the_home_directory_works_and_needs_its_own_approval() {
         init("")
             .exits(1)
             .stdout
-            .contains("fs read on ~/shared (not approved yet)")
+            .contains("may read ~/shared (not approved yet)")
     );
     init("--approve").exits(0);
     run(probe(&sandbox, "read $HOME/shared/file").env("HOME", home.path())).exits(0);

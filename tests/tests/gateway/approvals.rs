@@ -7,7 +7,7 @@ use pravo_tests::support::sandbox::{Ran, Sandbox};
 use pravo_tests::support::services::Vault;
 
 pub(super) const GATEWAY: &str = "$allow: gateway: true";
-const DEFAULTS: &str = "the system's programs, certificates, name service and proxy";
+const DEFAULTS: &str = "may send anything to any host on TCP ports 53, 80, 443";
 
 /// A root that finds the provider `test/framework` in the user's own mirror.
 pub(super) fn root() -> Option<Root> {
@@ -91,10 +91,10 @@ fn running_without_the_gateway_is_an_approval_of_its_own() {
     root.pravo("init --check")
         .exits(1)
         .says(&["needs approval to run without the gateway"]);
-    prints(
-        &root.pravo("init").exits(1),
-        &format!("needs to run without the gateway, with {DEFAULTS}"),
-    );
+    root.pravo("init").exits(1).says(&[
+        "runs without the gateway, so it sees its credentials",
+        DEFAULTS,
+    ]);
     root.pravo("init --approve").exits(0);
     assert_eq!(lock(&root), plain);
     root.assert_settled();
@@ -130,7 +130,7 @@ fn instances_with_and_without_the_gateway_share_no_process() {
         .says(&["pravo.lock only approves it behind the gateway"]);
     prints(
         &root.pravo("init").exits(1),
-        "test/framework needs to run without the gateway",
+        "test/framework runs without the gateway",
     );
     root.pravo("init --approve").exits(0);
     root.pravo("init --check").exits(0);
@@ -166,8 +166,8 @@ fn a_credential_that_was_ignored_needs_a_new_approval_and_then_survives_an_upgra
     declare(&root, &format!("{grant}, {GATEWAY}"), "");
     prints(
         &root.pravo("init").exits(1),
-        "needs net *.example.com with a bearer token from the environment variable TOKEN behind \
-         the gateway (not approved yet)",
+        "may send any request to *.example.com on ports 80 and 443 with a bearer token from the \
+         environment variable TOKEN; it does not see this credential (not approved yet)",
     );
     root.pravo("init --approve").exits(0);
     let approved = lock(&root);
@@ -241,7 +241,7 @@ fn the_hosts_of_settings_are_approved_and_a_removed_instance_is_destroyed_behind
     let other = "-t address=https://vault.invalid";
     root.pravo(&format!("init --check {other}"))
         .exits(1)
-        .says(&["hashicorp/vault needs net vault.invalid:443"]);
+        .says(&["hashicorp/vault may send any request to vault.invalid:443"]);
     root.pravo(&format!("init --approve {other}"))
         .exits(0)
         .says(&["Note: pravo.lock also approves the host 127.0.0.1"]);

@@ -3,6 +3,7 @@
 mod approvals;
 #[cfg(target_os = "linux")]
 mod aws;
+mod descriptions;
 #[cfg(target_os = "linux")]
 mod files;
 #[cfg(target_os = "linux")]

@@ -58,7 +58,7 @@ import "pravo.dev/providers/test/framework"
     declare(&root, "", &format!("{SWITCH}{inside}{outside}{exempt}"));
     root.pravo("init")
         .exits(1)
-        .prints(&["needs to run without the gateway"]);
+        .prints(&["runs without the gateway"]);
     root.pravo("init --approve").exits(0);
     root.apply();
     root.pravo("output --raw inside").prints(&["gateway.pem"]);

@@ -54,7 +54,12 @@ fn kubeconfigs() {
             .count(),
         1
     );
-    run(&project, "init", 1, &["needs cluster https://127.0.0.1"]);
+    run(
+        &project,
+        "init",
+        1,
+        &["any request to the cluster https://127.0.0.1"],
+    );
     run(&project, "init --approve", 0, &["no longer uses"]);
     run(&project, "plan", 1, &["certificate is not valid"]);
 }

@@ -16,11 +16,11 @@ fn https_passes_a_proxy_once_it_is_approved() {
         run(&project, "init", &[variable, ("no_proxy", "*.invalid")]).exits(0);
         run(&project, "init --check", &[variable])
             .exits(1)
-            .says(&["pravo.lock is out of date", "needs proxy"]);
+            .says(&["pravo.lock is out of date", "may use the proxy"]);
         let asked = run(&project, "init", &[variable]).exits(1).stdout;
         assert!(
             asked.contains(&format!(
-                "needs proxy {} (addresses behind it are not checked)",
+                "may use the proxy {} (addresses behind it are not checked)",
                 proxy.host
             )),
             "{asked}"
@@ -113,7 +113,7 @@ web: $k8s.#Resource.kubernetes_object & {manifest: {apiVersion: "v1", kind: "Con
     );
     run(&project, "init --check", &files)
         .exits(1)
-        .says(&["needs cluster https://api.invalid:7443"]);
+        .says(&["any request to the cluster https://api.invalid:7443"]);
     run(
         &project,
         "init --approve",

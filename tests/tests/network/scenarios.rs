@@ -114,7 +114,7 @@ fn files_are_read_only_in_a_plan(project: &Sandbox) {
         !run(project, "init --approve", &[])
             .exits(0)
             .stdout
-            .contains("needs net *.pages.invalid (approved)")
+            .contains("may send any request to *.pages.invalid on ports 80 and 443 (approved)")
     );
     run(project, "plan", &[("PRAVO_APPROVALS", "pravo.lock")]).exits(0);
     assert_eq!(project.read("draft"), None);

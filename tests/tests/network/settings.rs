@@ -142,7 +142,7 @@ fn an_instance_that_only_the_state_has_keeps_its_host() {
         run(&project, INIT, &[])
             .exits(0)
             .stdout
-            .contains("needs net one.invalid (from the setting log)")
+            .contains("may send any request to one.invalid (from the setting log)")
     );
     run(&project, APPLY, &[]).exits(0);
     assert!(project.read("one.invalid").unwrap().contains("- "));
@@ -211,7 +211,7 @@ fn init_does_without_a_state_that_it_cannot_read() {
     let said = output(run(&project, "init --approve --upgrade", &[]).exits(0));
     assert!(
         said.contains("evaluated without the state")
-            && said.contains("needs net two.invalid")
+            && said.contains("may send any request to two.invalid")
             && !said.contains(UNUSED),
         "{said}"
     );

@@ -113,8 +113,8 @@ fn a_database_is_managed_over_tls() {
         r#"shop: $pg.#Resource.postgres_schema & {name: "shop"}"#,
     );
     let approval = format!(
-        "test/postgres needs net 127.0.0.1:{} (from the setting host) over TCP (plans cannot be \
-         held read-only)",
+        "test/postgres may send anything over TCP, even during a plan, to 127.0.0.1:{} (from the \
+         setting host)",
         postgres.port
     );
     assert!(
@@ -158,7 +158,7 @@ fn a_database_is_managed_over_tls() {
     ]);
     run(&project, "init --check", &[])
         .exits(1)
-        .says(&["pravo.lock is out of date", "needs net localhost:"]);
+        .says(&["pravo.lock is out of date", "during a plan, to localhost:"]);
     project.write("target.lock", project.read("pravo.lock").unwrap());
     run(
         &project,

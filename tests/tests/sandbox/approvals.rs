@@ -31,9 +31,11 @@ fn a_declined_need_comes_back_only_with_an_approval() {
         probe.write("pravo.lock", target.read("pravo.lock").unwrap());
         probe.grant(grant);
         probe.declare(&declarations);
-        for line in ["plan", "init --check"] {
-            probe.run(line).exits(1).says(&["env DEPLOY_KEY"]);
-        }
+        probe.run("plan").exits(1).says(&["env DEPLOY_KEY"]);
+        probe
+            .run("init --check")
+            .exits(1)
+            .says(&["may read the environment variable DEPLOY_KEY"]);
         probe
             .run_with("plan", &pull_request)
             .exits(1)

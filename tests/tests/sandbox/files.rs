@@ -15,7 +15,7 @@ fn a_data_source_writes_only_with_a_grant_that_says_so() {
 
     probe
         .follow(&refused.stderr)
-        .prints(&["fs write on build, also by data sources during a plan"]);
+        .prints(&["may read build, and write there even during a plan"]);
     probe
         .run_with("plan", &[("PRAVO_APPROVALS", "pravo.lock")])
         .exits(0)

@@ -2,9 +2,11 @@
 
 mod activity;
 mod approvals;
+pub(crate) mod descriptions;
 mod files;
 mod guarantees;
 mod listed;
+mod releases;
 mod self_hosted;
 
 use std::ops::Deref;
@@ -60,6 +62,13 @@ impl Probe {
             import "pravo.dev/providers/test/probe"
             $probe: probe.#Provider & {$source: "file:probe.wasm"}"#;
         self.write("main.cue", format!("{head}\n{declarations}\n"));
+    }
+
+    /// Replaces the component with a release that has this version and these needs.
+    fn release(&self, version: &str, needs: &str) {
+        let built = std::fs::read(guest::component("probe")).unwrap();
+        let release = crate::registries::with_manifest(built, "test/probe", version, needs);
+        self.write("probe.wasm", release);
     }
 
     /// Gives `$probe` these fields.

@@ -111,7 +111,7 @@ fn a_published_component_can_be_inspected_before_it_is_approved() {
     for end in ["", ":0.1.0", &format!("@{digest}")] {
         inspect(end)
             .exits(0)
-            .prints(&["needs env DEPLOY_KEY", "probe_job"]);
+            .prints(&["may read the environment variable DEPLOY_KEY", "probe_job"]);
     }
     inspect(":9.9.9").exits(1).says(&["has nothing at"]);
     assert_eq!(probe.read("pravo.lock"), None);

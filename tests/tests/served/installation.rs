@@ -62,7 +62,7 @@ fn a_colleague_needs_only_the_repository_and_an_upgrade_asks_again(client: &str)
     assert!(!project.sandbox.path().join("terraform.d").exists());
     project
         .install(Path::new(&address), &[])
-        .prints(&["acme/thing 1.0.0", "needs random"]);
+        .prints(&["acme/thing 1.0.0", "may use random numbers"]);
     project.run(APPLY).exits(0);
 
     publish("1.1.0", r#"{"random": true, "clock": true}"#);
@@ -93,7 +93,7 @@ fn a_colleague_needs_only_the_repository_and_an_upgrade_asks_again(client: &str)
     project
         .pravo(&upgrade)
         .exits(1)
-        .prints(&["needs clock (not approved yet)"]);
+        .prints(&["may read the clock (not approved yet)"]);
     project
         .pravo(&[&upgrade[..], &["--approve"]].concat())
         .exits(0);

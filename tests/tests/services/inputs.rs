@@ -50,7 +50,7 @@ fn an_edited_chart_is_upgraded() {
     );
     let shown = root.pravo("init --approve").exits(0).stdout;
     assert!(
-        shown.contains("needs fs read on the inputs that the code names in the root directory"),
+        shown.contains("may read the files that the code names in the root directory"),
         "{shown}"
     );
     root.apply();

@@ -173,6 +173,10 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         &[("crates/workspace/src/loader/gitignore.rs", 3)],
     ),
     (
+        "It keeps a copy of files in the root's cache, which a guarded run does not do.",
+        &[("crates/workspace/src/init/preview.rs", 1)],
+    ),
+    (
         "It has a fixed name in the root, which cannot be a link.",
         &[
             ("crates/registry/src/lock_file.rs", 2),

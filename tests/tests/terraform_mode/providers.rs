@@ -270,7 +270,7 @@ fn an_existing_lock_file_gets_the_directory_only_with_an_approval() {
     checkout.0.write("site/index.html", "");
     checkout
         .linked(INIT)
-        .prints(&["needs fs read on the inputs that the code names"]);
+        .prints(&["may read the files that the code names"]);
     checkout.refuses(APPLY, "permission denied");
     checkout.approve();
     checkout.ok(APPLY);

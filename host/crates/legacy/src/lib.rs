@@ -69,13 +69,15 @@ pub use compat::{confinement, is_reattached, selectors};
 #[doc(hidden)]
 pub use confine::variables::schema_variables;
 #[doc(hidden)]
+pub use confine::{DefaultAccess, DefaultPorts, default_access};
+#[doc(hidden)]
 pub use confine::{Isolation, check_full_isolation, gateway_isolation, instance_isolation};
 pub use confine::{confinement_in, default_grants};
 pub use credentials::credentials;
 #[doc(hidden)]
 pub use credentials::credentials_in;
 #[doc(hidden)]
-pub use gateway::{GatewayOptions, describe_need};
+pub use gateway::GatewayOptions;
 #[doc(hidden)]
 pub use inputs::{
     ApprovedFiles, Inputs, PrivateFiles, Proposal, Proposals, describe_inputs, is_ordinary_grant,

@@ -74,7 +74,7 @@ pub mod repository;
 pub mod tfstate;
 #[doc(hidden)]
 pub use self::{
-    base::values,
+    base::{permissions, values},
     commands::served::ServedProvider,
     commands::{addresses, modules, preview, scratch},
     loader::DEFAULT_STATE,

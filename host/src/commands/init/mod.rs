@@ -2,6 +2,7 @@
 
 mod modules;
 mod provisioners;
+pub(crate) mod question;
 pub(super) mod report;
 
 use std::path::PathBuf;
@@ -13,15 +14,13 @@ use pravo_registry::{LockFile, Package};
 use pravo_terraform::test_run::DEFAULT_DIRECTORY;
 use pravo_workspace::Loader;
 use pravo_workspace::init::connections::{self, Connections};
-use pravo_workspace::init::{InitOptions, Installation, Resolution, inputs};
+use pravo_workspace::init::{InitOptions, Installation, Resolution, inputs, preview};
 
+use self::question::ApprovalQuestion;
+use self::report::{NewLines, ProviderReview};
 use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
-
-const ONLY_YES: &str = "Only 'yes' will be accepted; pravo init --approve approves without asking.";
-
-const HOW_TO_DECLINE: &str = "To decline a need, leave it out of $allow, as in $allow: env: [].";
 
 /// How often connections are proposed. Each round may approve the provider whose data source names
 /// the host of the next one.
@@ -94,29 +93,41 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
     let mut installation = resolve(context, loader, arguments, &options).await?;
     let before = installation.previous.clone().unwrap_or_default();
     let lock = installation.approved.lock();
+    let review = ProviderReview::of(&installation, &before);
     if arguments.check && !before.covers(&lock) {
-        return Err(report::outdated(installation.previous.as_ref(), &lock));
+        return Err(report::outdated(
+            installation.previous.is_some(),
+            &lock,
+            &review,
+        ));
     }
 
-    // Show what the code needs, and get approval before the cache is filled.
+    // Show what the code needs, and get approval before any provider runs with a permission.
+    let mut question = ApprovalQuestion::new(context, arguments.approve);
+    let new_lines = if arguments.approve {
+        NewLines::Approved
+    } else if question.is_below_output() && !arguments.for_validation {
+        NewLines::LeftToQuestion
+    } else {
+        NewLines::NotApproved
+    };
     terminal.print(&modules::describe(&lock, &before));
-    terminal.print(&report::describe(
-        if arguments.approve {
-            &installation.approved
-        } else {
-            &installation.found
-        },
-        &before,
-        loader.environment(),
-    ));
+    terminal.print(&review.listing(new_lines, loader.environment()));
     let may_skip_approval =
         arguments.for_validation && !arguments.approve && installation.may_skip_approval(loader);
     if may_skip_approval && !is_approved(&installation) {
         return install_unapproved(context, loader, &installation).await;
     }
-    let has_providers =
-        arguments.approve || confirm_needs(context, &installation.found, &before).await;
-    if !has_providers || !confirm_commands(context, &installation, arguments).await {
+    if !approve_providers(
+        context,
+        loader,
+        arguments,
+        &mut question,
+        &installation,
+        &review,
+    )
+    .await
+    {
         terminal.note("Nothing was approved, and pravo.lock was not written.");
         return Ok(Done::Failed);
     }
@@ -137,9 +148,9 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
     }
     let has_new_inputs = !may_skip_approval
         && approve_inputs(
-            context,
             loader,
             arguments,
+            &mut question,
             &proposals,
             &mut installation.approved,
         )
@@ -153,14 +164,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
     };
     let has_new_connections = !arguments.check
         && !may_skip_approval
-        && approve_connections(
-            context,
-            loader,
-            &installation.approved.lock(),
-            data,
-            arguments.approve,
-        )
-        .await?;
+        && approve_connections(loader, &mut question, &installation.approved.lock(), data).await?;
 
     let unused = report::unused(&installation.approved, arguments.check.then_some(&before));
     if !unused.is_empty() {
@@ -239,7 +243,9 @@ async fn resolve(
 /// Whether the existing lock file already approves all needs, signers and provisioners.
 fn is_approved(installation: &Installation) -> bool {
     let before = installation.previous.clone().unwrap_or_default();
-    report::unapproved(&installation.found, &before).is_empty()
+    ProviderReview::of(installation, &before)
+        .unapproved()
+        .is_empty()
         && installation.new_commands.is_empty()
 }
 
@@ -257,53 +263,47 @@ async fn install_unapproved(
     Ok(Done::Success)
 }
 
-/// Asks about the capabilities and signers that are not approved yet.
-async fn confirm_needs(
+/// Asks about the signers, permissions and provisioners that are not approved yet. If there are
+/// any, a question on a terminal also has the inputs and connections that can be foreseen.
+async fn approve_providers(
     context: &CommandContext,
-    resolution: &Resolution,
-    before: &LockFile,
-) -> bool {
-    let unapproved = report::unapproved(resolution, before);
-    let explanation = format!("{}\n{HOW_TO_DECLINE}\n{ONLY_YES}", unapproved.join("\n"));
-    unapproved.is_empty()
-        || context
-            .terminal
-            .confirm(
-                "Do you approve what these providers need?",
-                &explanation,
-                &context.interrupt,
-            )
-            .await
-}
-
-/// Shows the provisioners that are not approved yet, and asks about them.
-async fn confirm_commands(
-    context: &CommandContext,
-    installation: &Installation,
+    loader: &Loader,
     arguments: &Init,
+    question: &mut ApprovalQuestion<'_>,
+    installation: &Installation,
+    review: &ProviderReview<'_>,
 ) -> bool {
-    let Some(description) = provisioners::describe(installation) else {
-        return true;
-    };
-    context.terminal.line(&description);
-    arguments.approve
-        || context
-            .terminal
-            .confirm("May these commands run?", ONLY_YES, &context.interrupt)
-            .await
+    let commands = provisioners::describe(installation);
+    if let Some(commands) = &commands
+        && !question.is_below_output()
+    {
+        context.terminal.line(commands);
+    }
+
+    let mut lines = question.open_lines(&review.unapproved());
+    let has_question = !lines.is_empty() || commands.is_some();
+
+    // The preview starts providers that nobody has approved. Its only purpose is to spare a person
+    // a second question, so a script or a pipeline never gets it.
+    if has_question && question.is_for_person() && !arguments.check {
+        let later = preview::before_installing(loader, installation).await;
+        question.print(&later, &later);
+        lines.extend(later);
+    }
+    question.ask(&lines, commands.as_deref()).await
 }
 
 /// Asks about the files and hosts that the specification names, and adds them to the lock file.
 /// Returns whether it has changed.
 async fn approve_inputs(
-    context: &CommandContext,
     loader: &Loader,
     arguments: &Init,
+    question: &mut ApprovalQuestion<'_>,
     proposals: &[Proposal],
     resolution: &mut Resolution,
 ) -> Result<bool, Failure> {
     let is_required = proposals.iter().any(|proposal| proposal.is_required);
-    let lines: Vec<String> = proposals.iter().map(ToString::to_string).collect();
+    let mut lines = inputs::describe(resolution, proposals);
     if arguments.check && is_required {
         return Err(report::needs_init(report::OUTDATED, &lines));
     }
@@ -311,22 +311,25 @@ async fn approve_inputs(
         return Ok(false);
     }
 
-    context.terminal.line(&format!("\n{}", lines.join("\n")));
-    if !arguments.approve
-        && !context
-            .terminal
-            .confirm(
-                "May these providers have this access?",
-                ONLY_YES,
-                &context.interrupt,
-            )
-            .await
-    {
+    // If there has to be a question, it also covers the connections, which come next.
+    let mut has_connections = false;
+    if !question.open_lines(&lines).is_empty() {
+        let connections = preview::connections(loader, resolution, proposals).await;
+        has_connections = !question.open_lines(&connections).is_empty();
+        lines.extend(connections);
+    }
+
+    question.print(&lines, &lines);
+    if !question.ask(&lines, None).await {
         let refusal = Failure::message(
             "init.not_approved",
             "these permissions were not approved, and pravo.lock does not have them",
         );
-        return if is_required { Err(refusal) } else { Ok(false) };
+        return if is_required || has_connections {
+            Err(refusal)
+        } else {
+            Ok(false)
+        };
     }
     Ok(inputs::grant(loader, resolution, proposals)?)
 }
@@ -334,11 +337,10 @@ async fn approve_inputs(
 /// Asks about the clusters and proxies that are not approved yet, and adds them to the lock file.
 /// Returns whether it has changed.
 pub(crate) async fn approve_connections(
-    context: &CommandContext,
     loader: &Loader,
+    question: &mut ApprovalQuestion<'_>,
     lock: &LockFile,
     data: connections::Data,
-    without_asking: bool,
 ) -> Result<bool, Failure> {
     let mut lock = lock.clone();
     let mut has_changed = false;
@@ -346,21 +348,8 @@ pub(crate) async fn approve_connections(
         let Some(connections) = Connections::propose_with(loader, &lock, data).await? else {
             break;
         };
-        context
-            .terminal
-            .line(&format!("\n{}", connections.lines().join("\n")));
-
-        if !without_asking
-            && connections.need_approval()
-            && !context
-                .terminal
-                .confirm(
-                    "Do you approve these connections?",
-                    ONLY_YES,
-                    &context.interrupt,
-                )
-                .await
-        {
+        question.print(connections.lines(), connections.needed());
+        if !question.ask(connections.needed(), None).await {
             return Err(Failure::message(
                 "init.not_approved",
                 "the connections were not approved, and pravo.lock does not have them",

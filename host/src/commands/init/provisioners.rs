@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use pravo_model::front_end::provisioner::LOCAL_EXEC;
 use pravo_registry::LockFile;
 use pravo_workspace::init::Installation;
+use pravo_workspace::permissions;
 
 use crate::render::text::plain_line;
 
@@ -22,18 +23,12 @@ pub(super) fn describe(installation: &Installation) -> Option<String> {
         let written = code.definitions.iter().flat_map(|one| one.lines());
         lines.extend(written.map(|line| format!("    {}", plain_line(line))));
     }
-    lines.push(format!(
-        "An apply runs these commands on this machine, by default with {}.",
-        pravo_legacy::default_grants(LOCAL_EXEC)
-    ));
-    lines.push(
-        "They can read a local pravo.state, so exclude that from what they pack or upload."
-            .to_owned(),
-    );
-    let asked = installation.approved.lock().commands().allow.asked();
-    if !asked.is_empty() {
-        lines.push(format!("Their $allow asks for {asked}."));
-    }
+
+    lines.push("An apply runs these commands on this machine. Each command".to_owned());
+    let lock = installation.approved.lock();
+    let permissions = permissions::of_process(LOCAL_EXEC, &lock.commands().allow);
+    lines.extend(permissions.iter().map(|line| format!("  {}", line.text)));
+    lines.push("Exclude a local pravo.state from what the commands pack or upload.".to_owned());
     Some(lines.join("\n"))
 }
 

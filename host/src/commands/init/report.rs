@@ -1,16 +1,14 @@
 //! The output of `pravo init` about providers and the lock file.
 
 use std::collections::BTreeSet;
-use std::fmt;
 
 use pravo_diag::Diagnostic;
-use pravo_model::capability::{Access, Capability, Grants};
+use pravo_model::capability::{Grants, InstanceAllow};
 use pravo_registry::binary::{Binary, LockedBinary, ProviderAddress};
-use pravo_registry::{
-    Artifact, Entry, LockFile, Origin, Package, ResolvedProvider, VerifiedComponent,
-};
+use pravo_registry::{Artifact, Entry, LockFile, Package, ResolvedProvider, VerifiedComponent};
 use pravo_workspace::Environment;
-use pravo_workspace::init::Resolution;
+use pravo_workspace::init::{Installation, Resolution};
+use pravo_workspace::permissions::{self, LineStatus, PermissionLine};
 
 use crate::exit::Failure;
 
@@ -20,87 +18,169 @@ pub(super) const UNUSED: &str = "Note: pravo.lock has more than this code needs,
                                  request could use it. Unless it is for other stages or an \
                                  upcoming change, remove it with pravo init --prune.";
 
-/// Something that a provider needs, and whether it is approved.
-pub(crate) struct ProviderNeed {
-    /// The start of the line, with a trailing space. Empty if `text` is complete without a verb.
-    verb: &'static str,
-    text: String,
-    pub(crate) is_approved: bool,
+/// The providers that `init` has found, with what each of them may do.
+pub(crate) struct ProviderReview<'a> {
+    providers: Vec<ReviewedProvider<'a>>,
+    /// The existing lock file.
+    before: &'a LockFile,
 }
 
-impl ProviderNeed {
-    fn new(text: String, is_approved: bool) -> Self {
+struct ReviewedProvider<'a> {
+    provider: &'a ResolvedProvider,
+    /// Its signer and its permissions.
+    lines: Vec<PermissionLine>,
+}
+
+/// How a listing shows the lines that need an approval.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum NewLines {
+    /// The user has approved them in advance, with `--approve`.
+    Approved,
+    NotApproved,
+    /// The question follows on the same screen, and has these lines.
+    LeftToQuestion,
+}
+
+impl<'a> ProviderReview<'a> {
+    pub(super) fn of(installation: &'a Installation, before: &'a LockFile) -> Self {
+        Self::new(
+            &installation.found,
+            &installation.approved,
+            before,
+            |package| installation.instances_of(package),
+        )
+    }
+
+    /// `found` has the approvals that exist, and `approved` those after a `yes`. `instances_of`
+    /// returns the `$allow` of each instance of a provider.
+    pub(crate) fn new(
+        found: &'a Resolution,
+        approved: &Resolution,
+        before: &'a LockFile,
+        instances_of: impl Fn(&Package) -> &'a [InstanceAllow],
+    ) -> Self {
+        let wanted = approved.lock();
+        let review = |provider: &'a ResolvedProvider| {
+            let instances = instances_of(provider.package());
+            let permissions = permissions::of_resolved(provider, instances, before, &wanted);
+            ReviewedProvider {
+                provider,
+                lines: signer(provider, before)
+                    .into_iter()
+                    .chain(permissions)
+                    .collect(),
+            }
+        };
         Self {
-            verb: "needs ",
-            text,
-            is_approved,
+            providers: found.providers.iter().map(review).collect(),
+            before,
         }
     }
 
-    /// A line for a capability, followed by a line for each of its requests that the `earlier`
-    /// approvals do not list.
-    pub(crate) fn of(capability: &Capability, earlier: &Grants, is_approved: bool) -> Vec<Self> {
-        let question = capability.question(earlier);
-        let first = Self {
-            verb: capability.verb(),
-            text: question.summary,
-            is_approved: is_approved || question.only_adds_requests,
-        };
-        let requests = question.new_requests.into_iter().map(|text| Self {
-            verb: "",
-            text,
-            is_approved,
+    /// Describes each provider: its version, where it came from, and what it may do.
+    pub(crate) fn listing(&self, new_lines: NewLines, environment: &Environment) -> String {
+        let providers = || self.providers.iter().map(|reviewed| reviewed.provider);
+
+        // If any provider runs as a process, the listing ends with how this system confines it.
+        let is_confined = providers().any(|provider| {
+            let binary = provider.artifact.as_binary();
+            provider.needs_defaults
+                || binary.is_some_and(|binary| !binary.locked.requires_gateway())
         });
-        [first].into_iter().chain(requests).collect()
+        let has_gateway = providers().any(|provider| provider.behind_gateway.is_some());
+        let confinement = is_confined.then(|| pravo_legacy::confinement_in(environment));
+        let isolation = has_gateway.then(|| {
+            pravo_legacy::gateway_isolation(environment)
+                .map_or_else(|reason| reason, |isolation| isolation.to_string())
+        });
+        let system = confinement
+            .into_iter()
+            .chain(isolation)
+            .map(|line| format!("\n{line}\n"));
+
+        self.providers
+            .iter()
+            .map(|reviewed| reviewed.describe(self.before, new_lines))
+            .chain(system)
+            .collect()
+    }
+
+    /// The lines that need an approval, with the remarks on them. Each starts with the name of its
+    /// provider. There are none if everything is approved.
+    pub(crate) fn unapproved(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        for reviewed in self
+            .providers
+            .iter()
+            .filter(|reviewed| reviewed.needs_approval())
+        {
+            let name = reviewed.provider.package().short();
+            let asked = reviewed
+                .lines
+                .iter()
+                .filter(|line| line.status != LineStatus::Approved);
+            lines.extend(asked.map(|line| format!("{name} {}", line.text)));
+        }
+        lines
+    }
+
+    /// The lines of one provider that need an approval.
+    fn new_lines_of(&self, package: &Package) -> Vec<&str> {
+        self.providers
+            .iter()
+            .filter(|reviewed| reviewed.provider.package() == package)
+            .flat_map(|reviewed| &reviewed.lines)
+            .filter(|line| line.status == LineStatus::New)
+            .map(|line| line.text.as_str())
+            .collect()
     }
 }
 
-impl fmt::Display for ProviderNeed {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}", self.verb, self.text)
+impl ReviewedProvider<'_> {
+    fn needs_approval(&self) -> bool {
+        self.lines.iter().any(|line| line.status == LineStatus::New)
+    }
+
+    /// A heading with the provider's version and source, and an indented line for each note and
+    /// permission.
+    fn describe(&self, before: &LockFile, new_lines: NewLines) -> String {
+        let provider = self.provider;
+        let mut lines = vec![format!(
+            "{} {}",
+            provider.package().short(),
+            release(provider)
+        )];
+        lines.extend(
+            before
+                .entry(provider.package())
+                .zip(provider.entry())
+                .and_then(|(before, now)| replaced(before, &now)),
+        );
+        lines.extend_from_slice(&provider.notes);
+
+        let is_in_question = new_lines == NewLines::LeftToQuestion && self.needs_approval();
+        for PermissionLine { text, status } in &self.lines {
+            match status {
+                LineStatus::New | LineStatus::Remark if is_in_question => {}
+                LineStatus::Remark => lines.push(text.clone()),
+                LineStatus::New if new_lines == NewLines::NotApproved => {
+                    lines.push(format!("{text} (not approved yet)"));
+                }
+                LineStatus::New | LineStatus::Approved => lines.push(format!("{text} (approved)")),
+            }
+        }
+
+        let kept = provider.renewed_hosts.net.iter();
+        lines.extend(kept.map(|host| format!("keeps the approved host {host}")));
+        lines.extend(declined(provider));
+        lines.extend(outside_gateway(provider));
+        lines.join("\n  ") + "\n"
     }
 }
 
-/// Describes each provider: its version, where it came from, and what it needs.
-pub(crate) fn describe(
-    resolution: &Resolution,
-    before: &LockFile,
-    environment: &Environment,
-) -> String {
-    // If any provider runs as a process, the description ends with how this system confines it.
-    let is_confined = resolution
-        .providers
-        .iter()
-        .any(|provider| provider.needs_defaults)
-        || resolution
-            .binaries()
-            .any(|binary| !binary.locked.requires_gateway());
-    let has_gateway = resolution
-        .providers
-        .iter()
-        .any(|provider| provider.behind_gateway.is_some());
-    let confinement = is_confined.then(|| pravo_legacy::confinement_in(environment));
-    let isolation = has_gateway.then(|| {
-        pravo_legacy::gateway_isolation(environment)
-            .map_or_else(|reason| reason, |isolation| isolation.to_string())
-    });
-    let system = confinement
-        .into_iter()
-        .chain(isolation)
-        .map(|line| format!("\n{line}\n"));
-
-    resolution
-        .providers
-        .iter()
-        .map(|provider| describe_provider(provider, before))
-        .chain(system)
-        .collect()
-}
-
-/// Describes one provider: a heading with its version and source, and an indented line for each
-/// note and need. `before` is the existing lock file.
-fn describe_provider(provider: &ResolvedProvider, before: &LockFile) -> String {
-    let heading = match &provider.artifact {
+/// The version of a provider, unless it is a developer's own build, and its source.
+fn release(provider: &ResolvedProvider) -> String {
+    match &provider.artifact {
         Artifact::Component(VerifiedComponent { locked, .. }) => {
             format!("{} ({})", locked.version, locked.source)
         }
@@ -113,54 +193,7 @@ fn describe_provider(provider: &ResolvedProvider, before: &LockFile) -> String {
             ProviderAddress::SCHEME,
             locked.source
         ),
-    };
-
-    let mut lines = vec![format!("{} {heading}", provider.package().short())];
-    lines.extend(
-        before
-            .entry(provider.package())
-            .zip(provider.entry())
-            .and_then(|(before, now)| replaced(before, &now)),
-    );
-    lines.extend_from_slice(&provider.notes);
-
-    let needs = needs(provider, before);
-    for need in signer(provider, before).into_iter().chain(needs) {
-        lines.push(format!(
-            "{need} ({})",
-            if need.is_approved {
-                "approved"
-            } else {
-                "not approved yet"
-            }
-        ));
     }
-    let kept = provider.renewed_hosts.net.iter();
-    lines.extend(kept.map(|host| format!("keeps the approved host {host}")));
-    lines.extend(root_access(provider));
-    lines.extend(declined(provider));
-    lines.extend(outside_gateway(provider));
-    lines.join("\n  ") + "\n"
-}
-
-/// A warning for a provider that can write to the root directory. Bundled providers get none,
-/// because they write only the files that the code names.
-fn root_access(provider: &ResolvedProvider) -> Option<String> {
-    let is_bundled = provider
-        .artifact
-        .as_component()
-        .is_some_and(|component| component.locked.source == Origin::Bundled);
-    let mut grants = provider
-        .behind_gateway
-        .iter()
-        .chain([&provider.asked])
-        .flat_map(|asked| &asked.fs);
-    let writes_root = grants.any(|grant| grant.access == Access::Write && grant.includes_root());
-    (!is_bundled && writes_root).then(|| {
-        "can change the scripts and build files in the root, which later run outside the sandbox; \
-         allow only a subdirectory in $allow: fs if that is enough"
-            .to_owned()
-    })
 }
 
 /// A line with the needs in a component's manifest that its `$allow` leaves out, if there are any.
@@ -179,15 +212,15 @@ fn declined(provider: &ResolvedProvider) -> Option<String> {
     (!declined.is_empty()).then(|| format!("does not get what $allow replaces: {declined}"))
 }
 
-/// Says how to put a binary behind the gateway. If it is there already, its needs say so.
+/// Says how to put a binary behind the gateway. If it is there already, its permissions say so.
 fn outside_gateway(provider: &ResolvedProvider) -> Option<String> {
     let locked = &provider.artifact.as_binary()?.locked;
     let line = match provider.behind_gateway {
         None => {
-            "is not behind the gateway, so it sees its credentials; to put it there, set \
-             gateway: true in its $allow, or in $settings for all providers"
+            "can be put behind the gateway, with gateway: true in its $allow, or in $settings for \
+             all providers"
         }
-        Some(_) if !locked.requires_gateway() => {
+        Some(_) if !locked.requires_gateway() && !provider.needs_defaults => {
             "is also approved to run without the gateway, where it sees its credentials"
         }
         Some(_) => return None,
@@ -220,7 +253,7 @@ fn code_and_source(entry: &Entry) -> (String, String) {
 
 /// A line that says who has signed a component, and who had signed it in the `before` lock file.
 /// `None` for a binary, and for a component that has never been signed.
-fn signer(provider: &ResolvedProvider, before: &LockFile) -> Option<ProviderNeed> {
+fn signer(provider: &ResolvedProvider, before: &LockFile) -> Option<PermissionLine> {
     let VerifiedComponent {
         locked,
         is_signer_approved,
@@ -238,139 +271,22 @@ fn signer(provider: &ResolvedProvider, before: &LockFile) -> Option<ProviderNeed
         (Some(signer), _) => format!("signed by {signer}"),
         (None, previous) => format!("no longer signed by {}", previous?),
     };
-    Some(ProviderNeed {
-        verb: "",
-        text,
-        is_approved: *is_signer_approved,
-    })
+    Some(PermissionLine::new(text, *is_signer_approved))
 }
 
-/// Everything that a provider needs, in the order in which `init` lists it. `before` is the
-/// existing lock file.
-fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<ProviderNeed> {
-    let asked = provider.asked.iter().flat_map(|capability| {
-        ProviderNeed::of(
-            &capability,
-            &provider.earlier,
-            provider.approves(&capability),
-        )
-    });
-    let locked = match &provider.artifact {
-        Artifact::Binary(binary) => &binary.locked,
-        Artifact::Component(component) => {
-            let named = component.locked.named.grants();
-            return asked
-                .chain(
-                    named
-                        .iter()
-                        .map(|capability| ProviderNeed::new(capability.to_string(), true)),
-                )
-                .collect();
-        }
+/// Creates the error for `--check`. It has a line for each package whose entry would change, and
+/// below that what `init` would ask about.
+pub(super) fn outdated(
+    has_lock_file: bool,
+    wanted: &LockFile,
+    review: &ProviderReview<'_>,
+) -> Failure {
+    let summary = if has_lock_file {
+        OUTDATED
+    } else {
+        "there is no pravo.lock"
     };
-
-    let defaults = provider.needs_defaults.then(|| {
-        let kind = if locked.gateway.is_some() {
-            "to run without the gateway, with "
-        } else {
-            ""
-        };
-        ProviderNeed::new(
-            format!(
-                "{kind}{}",
-                pravo_legacy::default_grants(&locked.package.short())
-            ),
-            provider.are_defaults_approved,
-        )
-    });
-
-    let directory = locked.input_directory.as_ref().map(|path| {
-        let earlier = before
-            .binary(&locked.package)
-            .filter(|before| before.source == locked.source);
-        ProviderNeed::new(
-            pravo_legacy::describe_inputs(path),
-            provider.are_defaults_approved || earlier.is_some(),
-        )
-    });
-    let inputs = locked
-        .inputs
-        .iter()
-        .map(|path| ProviderNeed::new(format!("fs read on the input {path}"), true));
-    let outputs = locked
-        .outputs
-        .iter()
-        .map(|path| ProviderNeed::new(format!("fs write on the output {path}"), true));
-
-    defaults
-        .into_iter()
-        .chain(asked)
-        .chain(needs_behind_gateway(provider, locked, before))
-        .chain(directory)
-        .chain(inputs)
-        .chain(outputs)
-        .collect()
-}
-
-/// What a binary needs in order to run behind the gateway. Empty if it does not use the gateway.
-fn needs_behind_gateway(
-    provider: &ResolvedProvider,
-    locked: &LockedBinary,
-    before: &LockFile,
-) -> Vec<ProviderNeed> {
-    let Some(asked) = &provider.behind_gateway else {
-        return Vec::new();
-    };
-    // Whoever has approved a binary without the gateway has approved more than this.
-    let may_run = provider.are_defaults_approved
-        || before
-            .binary(&locked.package)
-            .is_some_and(|before| before.source == locked.source);
-    let unapproved = provider.unapproved_behind_gateway();
-    let asked = asked.iter().flat_map(|capability| {
-        let is_approved = unapproved.iter().all(|new| new != capability);
-        let mut needs = ProviderNeed::of(&capability, &provider.earlier, is_approved);
-        if let Some(first) = needs.first_mut() {
-            if matches!(&capability, Capability::Net(host) if host.terms().tcp) {
-                first.text = pravo_legacy::describe_need(&capability);
-            }
-            first.text.push_str(" behind the gateway");
-        }
-        needs
-    });
-    [ProviderNeed::new(
-        "to run behind the gateway".to_owned(),
-        may_run,
-    )]
-    .into_iter()
-    .chain(asked)
-    .collect()
-}
-
-/// A line for each signer and need that is not approved.
-pub(crate) fn unapproved(resolution: &Resolution, before: &LockFile) -> Vec<String> {
-    let mut lines = Vec::new();
-    for provider in &resolution.providers {
-        let unapproved = signer(provider, before)
-            .into_iter()
-            .chain(needs(provider, before))
-            .filter(|need| !need.is_approved);
-        lines.extend(
-            unapproved.map(|need| format!("{}: {}", provider.package().short(), need.text)),
-        );
-    }
-    lines
-}
-
-/// Creates the error for `--check`, with a line for each package whose entry would change.
-pub(super) fn outdated(file: Option<&LockFile>, wanted: &LockFile) -> Failure {
-    match file {
-        Some(before) => needs_init(OUTDATED, &lock_file_changes(before, wanted)),
-        None => needs_init(
-            "there is no pravo.lock",
-            &lock_file_changes(&LockFile::default(), wanted),
-        ),
-    }
+    needs_init(summary, &lock_file_changes(wanted, review))
 }
 
 /// A line for each entry and approval in the lock file that the code does not ask for.
@@ -399,30 +315,33 @@ pub(super) fn unused(resolution: &Resolution, unchanged: Option<&LockFile>) -> V
     lines
 }
 
-/// A line for each provider, module and provisioner that differs between two lock files.
-fn lock_file_changes(before: &LockFile, wanted: &LockFile) -> Vec<String> {
+/// The lines for each provider, module and provisioner that differs between the existing lock file
+/// and the `wanted` one.
+fn lock_file_changes(wanted: &LockFile, review: &ProviderReview<'_>) -> Vec<String> {
+    let before = review.before;
     let packages: BTreeSet<&Package> = before.packages().chain(wanted.packages()).collect();
-    let changed = packages
-        .into_iter()
-        .filter(|package| before.entry(package) != wanted.entry(package));
-    changed
-        .map(|package| {
-            let of_gateway = before
-                .binary(package)
-                .zip(wanted.binary(package))
-                .and_then(|(was, is)| gateway_change(was, is));
-            format!(
-                "{} {}",
-                package.short(),
-                of_gateway.unwrap_or_else(|| describe_change(
-                    entry(before, package),
-                    entry(wanted, package)
-                ))
-            )
-        })
-        .chain(super::modules::changes(before, wanted))
-        .chain(super::provisioners::changes(before, wanted))
-        .collect()
+    let mut lines = Vec::new();
+    for package in packages {
+        if before.entry(package) == wanted.entry(package) {
+            continue;
+        }
+        let change = before
+            .binary(package)
+            .zip(wanted.binary(package))
+            .and_then(|(was, is)| gateway_change(was, is))
+            .unwrap_or_else(|| describe_change(entry(before, package), entry(wanted, package)));
+        lines.push(format!("{} {change}", package.short()));
+        lines.extend(
+            review
+                .new_lines_of(package)
+                .iter()
+                .map(|text| format!("  {text}")),
+        );
+    }
+
+    lines.extend(super::modules::changes(before, wanted));
+    lines.extend(super::provisioners::changes(before, wanted));
+    lines
 }
 
 pub(super) fn needs_init(summary: &str, lines: &[String]) -> Failure {
@@ -455,22 +374,8 @@ fn describe_change(before: Option<(String, &Grants)>, after: Option<(String, &Gr
         (None, _) => "is not locked".to_owned(),
         (_, None) => "is not used".to_owned(),
         (Some((was, _)), Some((is, _))) if was != is => format!("is {is}, but locked as {was}"),
-        (Some((_, was)), Some((_, is))) if was != is => {
-            let new: Grants = is
-                .iter()
-                .filter(|new| was.iter().all(|old| old != *new))
-                .collect();
-            needs_approval(&new)
-        }
+        (Some((_, was)), Some((_, is))) if was != is => "needs other permissions".to_owned(),
         _ => "has hashes that are not locked".to_owned(),
-    }
-}
-
-fn needs_approval(new: &Grants) -> String {
-    if new.reads.is_empty() {
-        format!("needs approval for {new}")
-    } else {
-        format!("needs approval: {new}")
     }
 }
 
@@ -490,6 +395,6 @@ fn gateway_change(before: &LockedBinary, after: &LockedBinary) -> Option<String>
             "needs less behind the gateway than was approved: {}",
             is.approved
         ),
-        new => format!("{} behind the gateway", needs_approval(&new)),
+        _ => "needs other permissions behind the gateway".to_owned(),
     })
 }

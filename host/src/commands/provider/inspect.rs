@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use pravo_model::capability::{Grants, InstanceAllow};
+use pravo_model::capability::{Allow, Grants, InstanceAllow};
 use pravo_model::provider::Provider;
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::Kind;
 use pravo_registry::{ContentHash, LockFile, Manifest, Origin, Package, Requirement, bundled};
 use pravo_specification::package::{Selection, provider_package};
 use pravo_workspace::ProviderSet;
+use pravo_workspace::permissions::{self, PermissionLine};
 use pravo_workspace::providers::{inventory, wasm_host};
 use serde_json::{Value as Json, json};
 
-use crate::commands::init::report::ProviderNeed;
 use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome, registry_failure};
 use crate::render::document::head;
@@ -47,10 +47,13 @@ pub(super) async fn run(
             ),
             (_, true) => provider_package(&package.to_string(), &schema, &Selection::All),
             _ => format!(
-                "{} {}\nneeds {}\n{}",
+                "{} {}\nwithout the gateway and without $allow:\n{}{}",
                 package.short(),
                 schema.version,
-                pravo_legacy::default_grants(&package.short()),
+                permission_text(&permissions::of_process(
+                    &package.short(),
+                    &Allow::default()
+                )),
                 offered_types(&schema)
             ),
         };
@@ -221,14 +224,17 @@ fn component_text(manifest: &Manifest, hash: ContentHash, schema: &ProviderSchem
         manifest.version,
         manifest.world
     );
-    let needs = manifest.needs.iter();
-    for need in needs.flat_map(|need| ProviderNeed::of(&need, &Grants::default(), false)) {
-        out.push_str(&format!("{need}\n"));
-    }
+    let is_bundled = bundled::get(&manifest.package).is_some_and(|bundled| bundled.hash() == hash);
+    let lines = permissions::of_manifest(&manifest.needs, &Grants::default(), is_bundled);
+    out.push_str(&permission_text(&lines));
     if schema.is_terraform() {
         out.push_str("adapted from a Terraform provider\n");
     }
     out + &offered_types(schema)
+}
+
+fn permission_text(lines: &[PermissionLine]) -> String {
+    lines.iter().map(|line| line.text.clone() + "\n").collect()
 }
 
 /// Lists the names of a provider's types and functions, by kind.

@@ -6,11 +6,13 @@ use std::sync::Arc;
 use clap::{Args, ValueHint};
 use pravo_diag::Diagnostic;
 use pravo_legacy::server::Listener;
-use pravo_registry::{LockFile, Package};
+use pravo_registry::{LockFile, LockedComponent, Package};
 use pravo_workspace::ServedProvider;
 use pravo_workspace::init::served::{Installed, ServedInstallation, ServedOptions};
+use pravo_workspace::permissions;
 
-use crate::commands::init::report;
+use crate::commands::init::question::{QUESTION, by_provider};
+use crate::commands::init::report::{NewLines, ProviderReview};
 use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome, registry_failure};
 
@@ -134,29 +136,40 @@ async fn confirm(
     approve: bool,
 ) -> bool {
     let terminal = &context.terminal;
-    let before = &installation.previous;
-    let (shown, state) = if approve {
-        (&installation.approved, "approved")
+    let review = ProviderReview::new(
+        &installation.found,
+        &installation.approved,
+        &installation.previous,
+        |_| &[],
+    );
+    let (new_lines, state) = if approve {
+        (NewLines::Approved, "approved")
     } else {
-        (&installation.found, "not approved yet")
+        (NewLines::NotApproved, "not approved yet")
     };
-    terminal.print(&report::describe(shown, before, context.base.environment()));
-    let mut unapproved = report::unapproved(shown, before);
-    for connection in installation.connections.iter().map(|host| host.summary()) {
-        terminal.line(&format!("  needs {connection} ({state})"));
-        unapproved.push(format!("{}: {connection}", installation.package().short()));
+    terminal.print(&review.listing(new_lines, context.base.environment()));
+
+    let mut unapproved = review.unapproved();
+    let lock = installation.approved.lock();
+    let approved = lock
+        .component(installation.package())
+        .map(LockedComponent::grants);
+    for host in
+        permissions::of_served_hosts(&installation.connections, &approved.unwrap_or_default())
+    {
+        terminal.line(&format!("  {host} ({state})"));
+        unapproved.push(format!("{} {host}", installation.package().short()));
     }
 
     let explanation = format!(
-        "{}\nTo decline a need, leave it out of --allow, as in --allow 'env: []'.\nOnly 'yes' will \
-         be accepted; --approve approves without asking.",
-        unapproved.join("\n")
+        "{}\nTo decline a permission, leave it out of --allow, as in --allow 'env: []'.\nOnly 'yes' \
+         will be accepted; --approve approves without asking.",
+        by_provider(&unapproved)
     );
-    let question = "Do you approve what this provider needs?";
     approve
         || unapproved.is_empty()
         || terminal
-            .confirm(question, &explanation, &context.interrupt)
+            .confirm(QUESTION, &explanation, &context.interrupt)
             .await
 }
 

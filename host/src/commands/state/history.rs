@@ -1,10 +1,13 @@
 //! `pravo state log` and `diff`.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::str::FromStr;
 
 use pravo_model::state::{Origin, Record, StateView, TransactionId, TransactionRecord};
 use pravo_model::{Address, Prefixes, Value};
-use pravo_workspace::activity;
+use pravo_registry::Package;
+use pravo_specification::PROVIDERS;
+use pravo_workspace::activity::{self, Identity};
 use pravo_workspace::records::Schemas;
 use pravo_workspace::state::history::existing;
 use serde::Serialize;
@@ -19,6 +22,84 @@ use crate::render::plan::View;
 use crate::render::text::some_of;
 use crate::render::time::utc;
 
+/// The value of `--provider`: a provider, and optionally one of its versions.
+#[derive(Clone, Debug)]
+pub(super) struct ProviderFilter {
+    package: Package,
+    version: Option<String>,
+}
+
+impl FromStr for ProviderFilter {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let (name, version) = match text.split_once('@') {
+            Some((name, version)) => (name, Some(version.trim_start_matches('v'))),
+            None => (text, None),
+        };
+        let package = name.parse().or_else(|_| Package::from_short(name));
+        // A part of a version would match nothing, which would look like a reassuring answer.
+        let is_whole = |version: &str| {
+            let numbers = version
+                .split(['-', '+'])
+                .next()
+                .unwrap_or(version)
+                .split('.');
+            numbers.clone().count() == 3
+                && numbers.clone().all(|number| number.parse::<u64>().is_ok())
+        };
+        if !version.is_none_or(is_whole) {
+            return Err("write a whole version, as in acme/dns@1.4.2".to_owned());
+        }
+        Ok(Self {
+            package: package.map_err(|error| error.to_string())?,
+            version: version.map(str::to_owned),
+        })
+    }
+}
+
+impl ProviderFilter {
+    /// Whether a provider that ran is this one. A record without a version may be of any version,
+    /// so it matches too.
+    fn matches(&self, provider: &LoggedProvider) -> bool {
+        let has_version = match (&self.version, &provider.version) {
+            (Some(wanted), Some(version)) => {
+                version == wanted || version.split('+').next() == Some(wanted.as_str())
+            }
+            _ => true,
+        };
+        provider.provider == self.package.to_string() && has_version
+    }
+}
+
+/// A provider that ran in a transaction or in its plan.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Serialize)]
+struct LoggedProvider {
+    /// The import path.
+    provider: String,
+    version: Option<String>,
+    source: Option<String>,
+    hash: Option<String>,
+}
+
+impl LoggedProvider {
+    fn of(identity: &Identity) -> Self {
+        let release = identity.release.as_ref();
+        Self {
+            provider: identity.package.clone(),
+            version: release.map(|release| release.version.clone()),
+            source: release.map(|release| release.source.clone()),
+            hash: identity.hash.clone(),
+        }
+    }
+
+    /// The name and the version, as `--provider` takes them.
+    fn label(&self) -> String {
+        let name = self.provider.trim_start_matches(PROVIDERS);
+        format!("{name}@{}", self.version.as_deref().unwrap_or("unknown"))
+    }
+}
+
 /// A transaction as the log shows it.
 #[derive(Serialize)]
 struct LoggedTransaction {
@@ -27,6 +108,7 @@ struct LoggedTransaction {
     origin: Option<Origin>,
     /// The addresses of the records that it wrote, removed or moved.
     addresses: BTreeSet<Address>,
+    providers: BTreeSet<LoggedProvider>,
     /// Whether a provider has written or was refused, although no record has changed.
     #[serde(skip)]
     has_notable_activity: bool,
@@ -47,12 +129,13 @@ impl LoggedTransaction {
         let addresses: BTreeSet<_> = written
             .chain(view.moves(before, id)?.into_iter().map(|(_, now)| now))
             .collect();
+        let report = activity::stored(view, id)?.unwrap_or_default();
+        let providers = report.providers.iter().map(|activity| &activity.provider);
         Ok(Self {
             record,
+            providers: providers.map(LoggedProvider::of).collect(),
             origin: view.origin(id)?,
-            has_notable_activity: addresses.is_empty()
-                && activity::stored(view, id)?
-                    .is_some_and(|report| report.has_writes_or_refusals()),
+            has_notable_activity: addresses.is_empty() && report.has_writes_or_refusals(),
             addresses,
         })
     }
@@ -121,6 +204,7 @@ impl LoggedTransaction {
             String::new()
         };
 
+        let providers: Vec<String> = self.providers.iter().map(LoggedProvider::label).collect();
         let columns = [
             id.to_string(),
             utc(*begun),
@@ -128,6 +212,7 @@ impl LoggedTransaction {
             counts,
             who,
             some_of(&self.addresses, 5),
+            providers.join(", "),
             job.unwrap_or_default(),
         ];
         columns
@@ -140,11 +225,13 @@ impl LoggedTransaction {
 }
 
 /// Prints the transactions, newest first. If any addresses are `wanted`, prints only the
-/// transactions that changed those or anything under them.
+/// transactions that changed those or anything under them. With a `provider`, prints only those in
+/// which that provider ran.
 pub(super) fn log(
     context: &CommandContext,
     view: &dyn StateView,
     wanted: &[Address],
+    provider: Option<&ProviderFilter>,
     all: bool,
     json: bool,
 ) -> Outcome {
@@ -164,16 +251,52 @@ pub(super) fn log(
                 .any(|address| prefixes.cover(address))
     });
 
+    if let Some(filter) = provider {
+        note_missing_releases(context, &log);
+        log.retain(|logged| {
+            logged
+                .providers
+                .iter()
+                .any(|provider| filter.matches(provider))
+        });
+    }
+
     if json {
         let mut document = head("log");
         document.insert("transactions".into(), json!(log));
         context.terminal.json(&Json::Object(document));
     } else {
+        // A provider has run with its permissions even if the apply changed nothing.
         log.iter()
-            .filter(|logged| all || !logged.is_idle())
+            .filter(|logged| all || provider.is_some() || !logged.is_idle())
             .for_each(|logged| context.terminal.line(&logged.line()));
     }
     Ok(Done::Success)
+}
+
+/// Warns that a search by provider can miss the transactions that changed objects without
+/// recording a release, as those of pravo 0.6 and earlier did.
+fn note_missing_releases(context: &CommandContext, log: &[LoggedTransaction]) {
+    let lacks_releases = |logged: &&LoggedTransaction| {
+        !logged.is_idle()
+            && !logged.record.command.starts_with("state ")
+            && logged
+                .providers
+                .iter()
+                .all(|provider| provider.version.is_none())
+    };
+    let ids: BTreeSet<u64> = log
+        .iter()
+        .filter(lacks_releases)
+        .map(|logged| logged.record.id)
+        .collect();
+    if !ids.is_empty() {
+        context.terminal.note(&format!(
+            "Note: these transactions have recorded no provider's version, so check the history of \
+             pravo.lock for them: {}",
+            some_of(&ids, 10)
+        ));
+    }
 }
 
 /// Derives the counts of an unfinished transaction from the records that it wrote.

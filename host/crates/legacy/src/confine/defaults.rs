@@ -3,8 +3,10 @@
 //!
 //! Lists are separated by spaces. A variable name that ends in `*` is a prefix.
 
+use pravo_model::capability::Allow;
 use pravo_model::front_end::provisioner::LOCAL_EXEC;
 
+use super::is_revoked;
 use crate::profile::{self, DefaultGrants};
 
 /// Programs, libraries, certificates, name service and what runtimes look at when they start.
@@ -108,8 +110,94 @@ pub(super) fn ports(name: &str) -> Option<Vec<u16>> {
         })
 }
 
-/// What a package such as `hashicorp/aws` may do without `$allow`, on one line for the operator who
-/// approves it.
+/// What one instance of a package gets besides the system's files and the entries of its `$allow`.
+/// This is what `ProcessPolicy` enforces, before the paths are resolved on a machine.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DefaultAccess {
+    /// The names of environment variables. A final `*` stands for any rest.
+    pub variables: Vec<String>,
+    /// Whether the process gets its real credentials, and not placeholders.
+    pub sees_credentials: bool,
+    /// Whether it may read the files that its variables and its settings files name.
+    pub reads_named_files: bool,
+    /// In this list and the next, `.` is the root directory.
+    pub read: Vec<&'static str>,
+    pub write: Vec<&'static str>,
+    /// The programs that it may run to get credentials.
+    pub helpers: Vec<&'static str>,
+    /// Whether it may run any program on `PATH`.
+    pub runs_scripts: bool,
+    pub ports: DefaultPorts,
+}
+
+/// The TCP ports on which a process may connect to any host.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DefaultPorts {
+    /// The gateway or `$allow: net` decides.
+    None,
+    /// These, and the ports that its settings name.
+    Listed(Vec<u16>),
+    All,
+}
+
+/// The defaults that remain for an instance of the package `name` with this `$allow`.
+#[doc(hidden)]
+pub fn default_access(name: &str, allow: &Allow, behind_gateway: bool) -> DefaultAccess {
+    let profile = profile::of(name);
+    let has_files = !is_revoked(allow.fs.as_ref());
+    let sees_credentials = !behind_gateway || profile.gateway.keeps_credentials(&allow.asked());
+
+    // Behind the gateway, the root directory is all that remains of a list, unless it is kept.
+    let entries = |list, is_kept: bool| {
+        let mut entries = Vec::new();
+        for entry in default_grant_words(name, list) {
+            if has_files && (is_kept || entry == ".") && !entries.contains(&entry) {
+                entries.push(entry);
+            }
+        }
+        entries
+    };
+    let mut read = entries(|grants| grants.read, sees_credentials);
+    for file in entries(|grants| grants.settings, !behind_gateway) {
+        if !read
+            .iter()
+            .any(|path| std::path::Path::new(file).starts_with(path))
+        {
+            read.push(file);
+        }
+    }
+
+    let variables = if is_revoked(allow.env.as_ref()) {
+        Vec::new()
+    } else {
+        variables(name)
+    };
+    let ports = if behind_gateway || allow.net.is_some() {
+        DefaultPorts::None
+    } else if let Some(mut ports) = ports(name) {
+        ports.push(super::policy::DNS);
+        ports.sort_unstable();
+        ports.dedup();
+        DefaultPorts::Listed(ports)
+    } else {
+        DefaultPorts::All
+    };
+    DefaultAccess {
+        variables,
+        sees_credentials,
+        reads_named_files: has_files && sees_credentials,
+        read,
+        write: entries(|grants| grants.write, !behind_gateway),
+        helpers: entries(|grants| grants.helpers, !behind_gateway),
+        runs_scripts: has_files && profile.grants.iter().any(|grants| grants.runs_scripts),
+        ports,
+    }
+}
+
+/// What a package such as `hashicorp/aws` may do without `$allow` and without the gateway, on one
+/// line.
 pub fn default_grants(name: &str) -> String {
     let ports = ports(name).map(|ports| {
         ports

@@ -29,7 +29,7 @@ use crate::error::{Error, Result};
 use crate::gateway::{GatewayOptions, GatewaySetup};
 use crate::program::ProviderProgram;
 
-const DNS: u16 = 53;
+pub(super) const DNS: u16 = 53;
 
 /// The variables, files and ports of one process, and the means to start the process with them.
 pub(crate) struct ProcessPolicy {

@@ -16,7 +16,7 @@ pub(crate) mod unreviewed;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use pravo_model::capability::{Allow, Capability, GrantPath, Grants, Host, Needs};
+use pravo_model::capability::{Allow, GrantPath, Grants, Host, Needs};
 use pravo_model::limits::Limits;
 use pravo_model::schema::{Block, Kind};
 use pravo_model::{Path, Value};
@@ -285,20 +285,6 @@ pub(crate) fn login_files(
             .map(|file| program.root.join(file)),
     );
     files
-}
-
-/// A need behind the gateway, as its approval shows it.
-#[doc(hidden)]
-pub fn describe_need(capability: &Capability) -> String {
-    let is_tcp = matches!(capability, Capability::Net(host) if host.terms().tcp);
-    format!(
-        "{capability}{}",
-        if is_tcp {
-            " (the provider logs in by itself, and sees the password)"
-        } else {
-            ""
-        }
-    )
 }
 
 /// Whether an instance has to log in by itself, and so keeps its credential files and its

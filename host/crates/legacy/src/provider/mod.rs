@@ -305,6 +305,8 @@ impl Provider for BinaryProvider {
     }
 
     async fn account(&self) -> Called<Option<String>> {
+        let recorder = self.session().recorder.clone();
+        let _checking = recorder.as_ref().map(|recorder| recorder.check_account());
         crate::location::account(
             self,
             &self.sessions.program,

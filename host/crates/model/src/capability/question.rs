@@ -8,8 +8,8 @@ use super::{Capability, Grants, Host, ReadRule};
 #[doc(hidden)]
 #[derive(Debug, PartialEq, Eq)]
 pub struct Question {
-    /// The capability, without the rules of its list of requests.
-    pub summary: String,
+    /// Whether the earlier approval of the host had a list of requests, and this one has none.
+    pub removes_list: bool,
     /// A line for each rule that the earlier list for the host lacks.
     pub new_requests: Vec<String>,
     /// Whether those rules are all that is new.
@@ -18,15 +18,6 @@ pub struct Question {
 
 #[doc(hidden)]
 impl Capability {
-    /// What goes between the name of a provider and this capability. A rule in `reads` has its own
-    /// verb.
-    pub fn verb(&self) -> &'static str {
-        match self {
-            Self::Read(_) => "",
-            _ => "needs ",
-        }
-    }
-
     /// The text of this capability, with the number of listed requests in place of their rules.
     pub fn summary(&self) -> String {
         if let Self::Net(host) = self
@@ -45,7 +36,7 @@ impl Capability {
     /// `earlier` approvals.
     pub fn question(&self, earlier: &Grants) -> Question {
         let mut question = Question {
-            summary: self.summary(),
+            removes_list: false,
             new_requests: Vec::new(),
             only_adds_requests: false,
         };
@@ -65,10 +56,8 @@ impl Capability {
                     rules(host).difference(rules(grant)).count(),
                 )
             });
-        if closest.is_some() && !(host.lists_requests() || host.terms().tcp || earlier.covers(self))
-        {
-            question.summary.push_str(", now for any request");
-        }
+        question.removes_list = closest.is_some()
+            && !(host.lists_requests() || host.terms().tcp || earlier.covers(self));
 
         // The text of a template starts with "to".
         let to = if host.is_template() { "" } else { "to " };
@@ -101,7 +90,7 @@ mod tests {
     #[test]
     fn only_the_new_rules_are_listed() {
         let longer = ask(r#"{"host": "a.example", "requests": ["GET /a", "PUT /a"]}"#);
-        assert_eq!(longer.summary, "net a.example, only for 2 listed requests");
+        assert!(!longer.removes_list);
         assert_eq!(longer.new_requests, ["may send PUT /a to a.example"]);
         assert!(longer.only_adds_requests);
     }
@@ -112,7 +101,7 @@ mod tests {
         let elsewhere = ask(r#"{"host": "b.example", "requests": ["GET /a"]}"#);
         let unlisted = ask(r#""a.example""#);
         assert_eq!(elsewhere.new_requests, ["may send GET /a to b.example"]);
-        assert_eq!(unlisted.summary, "net a.example, now for any request");
+        assert!(unlisted.removes_list);
         for question in [private, elsewhere, unlisted] {
             assert!(!question.only_adds_requests, "{question:?}");
         }

@@ -37,8 +37,10 @@ pub use self::forecast::Forecast;
 pub use self::grants::{Instance, Used};
 #[doc(hidden)]
 pub use self::proposal::Proposal;
-pub use self::recorder::{CallGuard, Caller, Recorder};
-pub use self::report::{Event, Identity, Kind, ProviderActivity, Report, Sandbox, Stage};
+pub use self::recorder::{AccountCheckGuard, CallGuard, Caller, Recorder};
+pub use self::report::{
+    Event, Identity, Kind, ProviderActivity, ProviderRelease, Report, Sandbox, Stage,
+};
 #[doc(hidden)]
 pub use self::requests::{ChangeGuard, Operation};
 use crate::lock;
@@ -51,6 +53,16 @@ pub struct Journal {
     masker: Mutex<Masker>,
     /// The refusals that have been handed out, by package, operation and target.
     reported: Mutex<HashSet<[String; 3]>>,
+}
+
+/// An operation that pravo has refused to a provider.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RefusedOperation {
+    /// The provider's import path.
+    pub package: String,
+    pub event: Event,
+    /// Whether pravo itself had asked for the operation, in order to check the account.
+    pub is_account_check: bool,
 }
 
 /// Creates the recorders of one provider.
@@ -87,7 +99,7 @@ impl Journal {
 
     /// All that has been recorded.
     pub fn report(&self) -> Report {
-        let recorders = self.recorders(Recorder::is_worth_reporting);
+        let recorders = self.recorders(Recorder::has_run);
         let has_events = recorders.iter().any(|recorder| recorder.has_events());
         let masker = if has_events {
             self.masker(&recorders)
@@ -97,8 +109,8 @@ impl Journal {
         Report::new(recorders.iter().map(|recorder| recorder.activity(&masker)))
     }
 
-    /// The refusals that no earlier call has returned, each with its provider's package.
-    pub fn new_refusals(&self) -> Vec<(String, Event)> {
+    /// The refusals that no earlier call has returned.
+    pub fn new_refusals(&self) -> Vec<RefusedOperation> {
         let recorders = self.recorders(Recorder::has_refusals);
         if recorders.is_empty() {
             return Vec::new();
@@ -106,17 +118,22 @@ impl Journal {
         let masker = self.masker(&recorders);
         let mut reported = lock(&self.reported);
         let mut refusals = Vec::new();
-        for ProviderActivity {
-            provider, events, ..
-        } in recorders.iter().map(|recorder| recorder.activity(&masker))
-        {
+        for recorder in &recorders {
+            let ProviderActivity {
+                provider, events, ..
+            } = recorder.activity(&masker);
             for event in events
                 .into_iter()
                 .filter(|event| event.kind == Kind::Refused)
             {
                 let key = [&provider.package, &event.operation, &event.target].map(String::clone);
                 if reported.insert(key) {
-                    refusals.push((provider.package.clone(), event));
+                    refusals.push(RefusedOperation {
+                        package: provider.package.clone(),
+                        is_account_check: event.resource.is_none()
+                            && recorder.was_refused_in_account_check(&event.operation),
+                        event,
+                    });
                 }
             }
         }

@@ -11,10 +11,11 @@ use pravo_secrets::masker::Masker;
 
 use super::events::EventList;
 use super::requests::RequestLog;
-use super::{
-    Identity, Instance, Journal, Kind, Occurrence, ProviderActivity, Sandbox, Stage, Used,
-};
+use super::{Identity, Instance, Journal, Kind, Occurrence, ProviderActivity, Stage, Used};
 use crate::lock;
+
+/// A check of the account takes one or two requests, but the provider chooses them.
+const MAX_ACCOUNT_CHECK_REFUSALS: usize = 16;
 
 /// The call in which a provider does something.
 #[derive(Clone, Debug, Default)]
@@ -50,6 +51,12 @@ struct RecorderState {
     calls: Vec<Option<Address>>,
     events: EventList,
     used: Used,
+    /// Whether an earlier transaction has already reported that this provider was started.
+    is_start_reported: bool,
+    /// How many of the running calls are pravo's own checks of the account.
+    account_checks: usize,
+    /// The operations that were refused while no other call was running than such a check.
+    refused_in_account_check: BTreeSet<String>,
 }
 
 impl RecorderState {
@@ -90,7 +97,32 @@ impl Recorder {
             Stage::Plan
         };
         let resource = caller.resource.as_ref().map(ToString::to_string);
-        lock(&self.state).events.add(stage, resource, occurrence);
+
+        let mut state = lock(&self.state);
+        let is_account_check =
+            state.account_checks > 0 && state.calls.len() <= state.account_checks;
+        if is_account_check
+            && occurrence.kind == Kind::Refused
+            && state.refused_in_account_check.len() < MAX_ACCOUNT_CHECK_REFUSALS
+        {
+            state
+                .refused_in_account_check
+                .insert(occurrence.operation.to_owned());
+        }
+        state.events.add(stage, resource, occurrence);
+    }
+
+    /// Until the result is dropped, pravo itself is asking the provider for its account.
+    pub fn check_account(self: &Arc<Self>) -> AccountCheckGuard {
+        lock(&self.state).account_checks += 1;
+        AccountCheckGuard(Arc::clone(self))
+    }
+
+    /// Whether this operation was refused during pravo's own check of the account.
+    pub(super) fn was_refused_in_account_check(&self, operation: &str) -> bool {
+        lock(&self.state)
+            .refused_in_account_check
+            .contains(operation)
     }
 
     /// Notes the grants that something has needed.
@@ -136,11 +168,11 @@ impl Recorder {
         lock(&self.state).events.has(Kind::Refused)
     }
 
-    /// A binary is reported even without events, because it may have done what pravo cannot see.
-    pub(super) fn is_worth_reporting(&self) -> bool {
-        self.has_events()
-            || (self.provider.sandbox != Sandbox::Component
-                && !lock(&self.state).instances.is_empty())
+    /// Whether the provider has been started or used since the last transaction. A provider without
+    /// events counts too, because it has seen its settings and its environment variables.
+    pub(super) fn has_run(&self) -> bool {
+        let state = lock(&self.state);
+        !state.is_start_reported || !state.instances.is_empty() || !state.events.is_empty()
     }
 
     pub(super) fn activity(&self, masker: &Masker) -> ProviderActivity {
@@ -175,6 +207,18 @@ impl Recorder {
         state.instances = Vec::new();
         state.events = EventList::default();
         state.used = Used::default();
+        state.is_start_reported = true;
+        state.refused_in_account_check.clear();
+    }
+}
+
+/// See [`Recorder::check_account`].
+#[must_use]
+pub struct AccountCheckGuard(Arc<Recorder>);
+
+impl Drop for AccountCheckGuard {
+    fn drop(&mut self) {
+        lock(&self.0.state).account_checks -= 1;
     }
 }
 

@@ -34,7 +34,17 @@ pub struct Identity {
     pub package: String,
     /// `None` for a developer's own build of a binary, which is not pinned.
     pub hash: Option<String>,
+    /// `None` for a developer's own build, and in the reports of pravo 0.6 and earlier.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub release: Option<ProviderRelease>,
     pub sandbox: Sandbox,
+}
+
+/// The version and the source of a provider, as the lock file names them.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct ProviderRelease {
+    pub version: String,
+    pub source: String,
 }
 
 /// How a provider ran, which decides what pravo could observe.
@@ -108,9 +118,32 @@ impl Report {
         for provider in providers.values_mut() {
             super::events::join_equal(&mut provider.events);
         }
+
+        // A provider is also started without a configuration, for example to validate. Such a part
+        // is kept only if it has events, or if nothing else shows that this code has run.
+        let says_more =
+            |part: &ProviderActivity| !part.instances.is_empty() || !part.events.is_empty();
+        let code =
+            |part: &ProviderActivity| (part.provider.package.clone(), part.provider.hash.clone());
+        let shown: BTreeSet<_> = providers
+            .values()
+            .filter(|part| says_more(part))
+            .map(code)
+            .collect();
+        providers.retain(|_, part| says_more(part) || !shown.contains(&code(part)));
         Self {
             providers: providers.into_values().collect(),
         }
+    }
+
+    /// The same report with only the providers and their instances, and not what they did.
+    #[must_use]
+    pub fn without_events(mut self) -> Self {
+        for provider in &mut self.providers {
+            provider.events.clear();
+            provider.used = Used::default();
+        }
+        self
     }
 
     /// Whether a provider has changed something, or was refused.

@@ -10,6 +10,7 @@ pub(super) fn start(grants: Value) -> (Arc<Journal>, Arc<Recorder>) {
     let provider = Identity {
         package: "test/one".into(),
         hash: None,
+        release: None,
         sandbox: Sandbox::Component,
     };
     let recorder = Source {
@@ -138,7 +139,7 @@ fn a_flood_hides_neither_a_write_nor_a_refusal() {
             .any(|event| event.target == "https://written.invalid/…")
     );
     assert_eq!(
-        journal.new_refusals().pop().unwrap().1.target,
+        journal.new_refusals().pop().unwrap().event.target,
         "https://refused.invalid/…"
     );
     assert_eq!(journal.new_refusals(), []);

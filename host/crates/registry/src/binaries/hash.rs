@@ -109,6 +109,14 @@ impl PackageListing {
         })
     }
 
+    /// The total size of the files.
+    pub fn bytes(&self) -> u64 {
+        self.files
+            .values()
+            .map(Metadata::len)
+            .fold(0, u64::saturating_add)
+    }
+
     /// The `h1:` hash. Reads every file.
     pub fn hash(&self) -> Result<PackageHash> {
         tracing::debug!(directory = %self.directory.display(), "hashing a provider package");

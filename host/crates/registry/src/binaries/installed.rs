@@ -322,6 +322,12 @@ impl Binary {
         )
     }
 
+    /// The file that [`Binary::register`] writes.
+    #[doc(hidden)]
+    pub fn receipt_path(&self) -> PathBuf {
+        Receipt::path(&self.root, &self.locked.package)
+    }
+
     /// Writes a file in the root's cache, or reports why its contents could not be encoded.
     fn write(&self, path: &Path, encoded: std::io::Result<Vec<u8>>) -> Result<(), Error> {
         Cache::new(&self.root).store(path, &[&encoded.map_err(Error::system("encode", path))?])

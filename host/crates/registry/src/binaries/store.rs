@@ -81,7 +81,7 @@ impl PackageStore {
     pub fn hash(&self, directory: &Path) -> Result<PackageHash> {
         let now = SystemTime::now();
         let listing = PackageListing::read(directory)?;
-        let note = self.directory.join("stamps").join(listing.stamp().hex());
+        let note = self.stamp_note(&listing);
         if let Some(hash) = read_note(&note) {
             return Ok(hash);
         }
@@ -98,6 +98,19 @@ impl PackageStore {
             _ = write_note(&note, hash);
         }
         Ok(hash)
+    }
+
+    /// How many bytes [`PackageStore::hash`] would have to read. Errors are left for it to report.
+    pub fn bytes_to_hash(&self, directory: &Path) -> u64 {
+        match PackageListing::read(directory) {
+            Ok(listing) if read_note(&self.stamp_note(&listing)).is_none() => listing.bytes(),
+            _ => 0,
+        }
+    }
+
+    /// The file that remembers the hash of the files in a listing.
+    fn stamp_note(&self, listing: &PackageListing) -> PathBuf {
+        self.directory.join("stamps").join(listing.stamp().hex())
     }
 
     /// The `h1:` hashes of unpacked packages that `hashes` accepts: its own `h1:` hashes, and those
@@ -137,16 +150,17 @@ impl PackageStore {
             .join(archive.hex())
     }
 
-    /// Finds an intact package that matches one of the hashes.
-    pub fn find(&self, release: &PlatformRelease<'_>, hashes: &Hashes) -> Option<UnpackedPackage> {
-        let mut candidates = self
-            .contents(hashes)
-            .into_iter()
-            .map(|hash| UnpackedPackage {
-                directory: self.package_directory(release, hash),
-                hash,
-            });
-        candidates.find(|candidate| self.is_intact(candidate))
+    /// Where the packages with these hashes would be. They may be missing or damaged.
+    pub fn candidates(
+        &self,
+        release: &PlatformRelease<'_>,
+        hashes: &Hashes,
+    ) -> Vec<UnpackedPackage> {
+        let candidate = |hash| UnpackedPackage {
+            directory: self.package_directory(release, hash),
+            hash,
+        };
+        self.contents(hashes).into_iter().map(candidate).collect()
     }
 
     /// Whether the files in a package's directory still have its hash.

@@ -159,7 +159,7 @@ impl Resolver {
             .is_some_and(|locked| addresses.all(|address| address.matches(&locked.source)))
     }
 
-    /// Resolves every provider, and calls `progress` before each download. This blocks, so it must
+    /// Resolves every provider, and calls `progress` before each slow step. This blocks, so it must
     /// not run on a thread of an async runtime.
     ///
     /// # Errors

@@ -44,6 +44,9 @@ pub enum SignatureError {
     NotCached { from: String, expected: String },
     #[error("its signer was not approved")]
     NotApproved,
+    #[doc(hidden)]
+    #[error("signatures are required, and config.toml lists no signer for {from}: {found}")]
+    NoConfiguredSigner { from: String, found: String },
 }
 
 impl SignatureError {
@@ -71,8 +74,8 @@ impl SignatureError {
                  signer from pravo.lock."
             }
             Self::Required { .. } => {
-                "Have it signed with cosign. If that is done with a key, add the key to \
-                 signatures.signers in pravo's config.toml."
+                "Have it signed with cosign, and add the signer to signatures.signers in pravo's \
+                 config.toml."
             }
             Self::NotFromRegistry { .. } => {
                 "Publish and sign it, or set PRAVO_REQUIRE_SIGNATURES=false for this run."
@@ -89,6 +92,11 @@ impl SignatureError {
                  changed pravo.lock."
             }
             Self::NotApproved => "Run pravo init to review and approve it.",
+            Self::NoConfiguredSigner { .. } => {
+                "If this signer was removed from config.toml, it is no longer trusted, so ask the \
+                 publisher for a release from another signer. Otherwise, add the signer that you \
+                 expect to signatures.signers."
+            }
         }
     }
 }

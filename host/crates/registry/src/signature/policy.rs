@@ -19,7 +19,7 @@ const NO_PINNED_SIGNER: &str = "not verified: pravo.lock pins no signer";
 pub(crate) struct SignaturePolicy<'p> {
     package: &'p Package,
     settings: &'p SignatureSettings,
-    /// If there are any, one of them must have signed.
+    /// If there are any, or if signatures are required, one of these signers must have signed.
     configured: Vec<TrustedSigner>,
     /// The signer in the lock file.
     previous: Option<&'p Signer>,
@@ -211,6 +211,16 @@ impl<'p> SignaturePolicy<'p> {
             return Ok(());
         }
 
+        if let Some(signer) = &locked.signer
+            && self.configured.is_empty()
+        {
+            let error = SignatureError::NoConfiguredSigner {
+                from: release(locked),
+                found: format!("pravo.lock pins {signer}"),
+            };
+            return Err(error.for_package(self.package));
+        }
+
         let expected = if self.configured.is_empty() {
             String::new()
         } else {
@@ -282,6 +292,11 @@ impl<'p> SignaturePolicy<'p> {
                 expected: self.configured_signers(),
                 found,
             }),
+            // A valid signature was left out although no signer is configured, which happens only
+            // if signatures are required.
+            (None, _) if findings.0.iter().any(Result::is_ok) => {
+                Err(SignatureError::NoConfiguredSigner { from, found })
+            }
             // Anybody can sign without a key, so a locked version does not change hands unless the
             // new signer is configured.
             (_, Some(previous)) if best.is_none() || (is_pinned && self.configured.is_empty()) => {
@@ -308,10 +323,10 @@ impl<'p> SignaturePolicy<'p> {
         }
     }
 
-    /// Whether the user's configuration accepts a signer. If it names none, every signer is
-    /// accepted.
+    /// Whether the user's configuration accepts a signer. If signatures are required, the pin in the
+    /// lock file is not enough, so that removing a signer from the configuration revokes it.
     fn is_allowed(&self, signer: &Signer) -> bool {
-        self.configured.is_empty()
+        !self.is_enforced()
             || self
                 .configured
                 .iter()

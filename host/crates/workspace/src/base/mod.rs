@@ -2,6 +2,8 @@
 
 pub(crate) mod blocking;
 pub(crate) mod error;
+#[doc(hidden)]
+pub mod permissions;
 pub(crate) mod refusals;
 pub(crate) mod reporter;
 pub(crate) mod store;

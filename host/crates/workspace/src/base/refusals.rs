@@ -9,7 +9,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use pravo_diag::Diagnostic;
-use pravo_net::activity::{Event, Journal};
+use pravo_net::activity::{Event, Journal, RefusedOperation};
 use pravo_specification::PROVIDERS;
 
 /// How many characters of a refusal's reason a diagnostic has to quote. The rest may have been cut
@@ -82,11 +82,10 @@ impl Refusals {
     }
 }
 
-/// Builds one warning for each provider and reason. `refusals` pairs a provider's package with the
-/// refused event. A refusal is left out if a diagnostic in `shown` already quotes its target and
-/// its reason.
+/// Builds one warning for each provider and reason. A refusal is left out if a diagnostic in
+/// `shown` already quotes its target and its reason.
 pub(crate) fn warnings<'a>(
-    refusals: Vec<(String, Event)>,
+    refusals: Vec<RefusedOperation>,
     shown: impl IntoIterator<Item = &'a Diagnostic>,
 ) -> Vec<Diagnostic> {
     if refusals.is_empty() {
@@ -98,7 +97,12 @@ pub(crate) fn warnings<'a>(
         .collect();
 
     let mut attempts_by_reason = BTreeMap::<_, BTreeSet<String>>::new();
-    for (package, event) in &refusals {
+    for RefusedOperation {
+        package,
+        event,
+        is_account_check,
+    } in &refusals
+    {
         if is_redundant_lookup(package, event, &refusals) {
             continue;
         }
@@ -109,7 +113,7 @@ pub(crate) fn warnings<'a>(
         {
             let attempt = describe_attempt(event);
             attempts_by_reason
-                .entry((package.clone(), event.outcome.clone()))
+                .entry((package.clone(), event.outcome.clone(), *is_account_check))
                 .or_default()
                 .insert(attempt);
         }
@@ -117,35 +121,53 @@ pub(crate) fn warnings<'a>(
 
     attempts_by_reason
         .into_iter()
-        .map(|((package, reason), attempts)| refusal_warning(&package, &reason, attempts))
+        .map(|((package, reason, is_account_check), attempts)| {
+            refusal_warning(&package, &reason, attempts, is_account_check)
+        })
         .collect()
 }
 
 /// Whether `event` only looks at a directory in which the same provider was refused something else.
 /// Such a lookup adds nothing to the other refusal, and its advice would differ.
-fn is_redundant_lookup(package: &str, event: &Event, refusals: &[(String, Event)]) -> bool {
+fn is_redundant_lookup(package: &str, event: &Event, refusals: &[RefusedOperation]) -> bool {
     event.operation == "stat"
-        && refusals.iter().any(|(other_package, other)| {
-            other_package == package
-                && other.operation != "stat"
-                && Path::new(&other.target).starts_with(&event.target)
+        && refusals.iter().any(|other| {
+            other.package == package
+                && other.event.operation != "stat"
+                && Path::new(&other.event.target).starts_with(&event.target)
         })
 }
 
 /// The warning for all `attempts` of one provider that were refused for the same reason.
-fn refusal_warning(package: &str, reason: &str, mut attempts: BTreeSet<String>) -> Diagnostic {
+fn refusal_warning(
+    package: &str,
+    reason: &str,
+    mut attempts: BTreeSet<String>,
+    is_account_check: bool,
+) -> Diagnostic {
     let name = package.trim_start_matches(PROVIDERS);
     let first = attempts.pop_first().unwrap_or_default();
     let others: Vec<_> = attempts
         .iter()
         .map(|attempt| format!("It also tried {attempt}."))
         .collect();
-    Diagnostic::warning(
-        "provider.refused",
-        format!("the provider {name} tried {first}, which pravo refused: {reason}"),
-    )
-    .with_detail(others.join("\n"))
-    .with_help("the provider did not report this; allow it only if you expect it of this provider")
+
+    let (summary, help) = if is_account_check {
+        (
+            format!(
+                "pravo asked the provider {name} for its account, but {first} was refused: {reason}"
+            ),
+            "allow this request, so that pravo can notice if a login leads to another account",
+        )
+    } else {
+        (
+            format!("the provider {name} tried {first}, which pravo refused: {reason}"),
+            "the provider did not report this; allow it only if you expect it of this provider",
+        )
+    };
+    Diagnostic::warning("provider.refused", summary)
+        .with_detail(others.join("\n"))
+        .with_help(help)
 }
 
 /// Describes a refused operation for a message: the operation, its target and its resource.

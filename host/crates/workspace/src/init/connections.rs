@@ -22,6 +22,7 @@ pub use super::instances::Data;
 use super::instances::{
     FoundInstance, FoundInstances, InstanceOrigin, depends_on_settings, report_unread,
 };
+use crate::base::permissions::{self, Enforcement};
 use crate::{Error, LoadedRoot, Loader};
 
 /// Clusters, proxies and configured hosts that a lock file does not approve yet.
@@ -37,27 +38,23 @@ pub struct Connections {
 #[derive(Default)]
 pub(super) struct LockChanges {
     lines: Vec<String>,
-    /// False if the changes only withdraw approvals.
-    need_approval: bool,
+    /// The part of `lines` that needs an approval. It is empty if the changes only withdraw some.
+    needed: Vec<String>,
 }
 
 impl LockChanges {
     pub(super) fn new(needed: Vec<String>, withdrawn: Vec<String>) -> Self {
         Self {
-            need_approval: !needed.is_empty(),
-            lines: [needed, withdrawn].concat(),
+            lines: [needed.clone(), withdrawn].concat(),
+            needed,
         }
     }
 
     /// Appends the changes for one provider, with its name in front of each line.
     fn add(&mut self, package: &Package, other: Self) {
-        self.lines.extend(
-            other
-                .lines
-                .iter()
-                .map(|line| format!("{} {line}", package.short())),
-        );
-        self.need_approval |= other.need_approval;
+        let with_name = |line: &String| format!("{} {line}", package.short());
+        self.lines.extend(other.lines.iter().map(with_name));
+        self.needed.extend(other.needed.iter().map(with_name));
     }
 }
 
@@ -99,9 +96,9 @@ impl Connections {
         &self.changes.lines
     }
 
-    /// Whether the changes approve anything, and do not only withdraw approvals.
-    pub fn need_approval(&self) -> bool {
-        self.changes.need_approval
+    /// The lines that need an approval. There are none if the changes only withdraw approvals.
+    pub fn needed(&self) -> &[String] {
+        &self.changes.needed
     }
 
     /// The lock file to propose again with after [`Connections::grant`], if the new approvals may
@@ -185,11 +182,8 @@ async fn extend_lock(loader: &Loader, lock: &LockFile, data: Data) -> Result<Ext
             contexts.extend(selected_context(
                 loader, entry, instance, &mut usage, later,
             )?);
-            new.extend(
-                pin_hosts(loader, entry, instance, &mut usage, later)?
-                    .iter()
-                    .map(describe_need),
-            );
+            let added = pin_hosts(loader, entry, instance, &mut usage, later)?;
+            new.extend(describe_additions(entry, &added));
         }
         new.extend(approve_clusters_and_proxies(entry, &contexts, &proxies));
         changes.add(&entry.package, LockChanges::new(new, Vec::new()));
@@ -223,13 +217,9 @@ async fn extend_lock(loader: &Loader, lock: &LockFile, data: Data) -> Result<Ext
     })
 }
 
-/// Describes a capability in a line for the user to approve. For a host that comes from a setting,
-/// the list of requests is left out, because it was approved with the setting's grant.
-pub(super) fn describe_need(capability: Capability) -> String {
-    match &capability {
-        Capability::Net(host) if host.is_pin() => format!("needs {}", capability.summary()),
-        _ => format!("{}{capability}", capability.verb()),
-    }
+/// Describes the permissions that have just been added to the approvals of a component.
+fn describe_additions(entry: &LockedComponent, added: &Grants) -> Vec<String> {
+    permissions::of_additions(Enforcement::of_component(entry), added, &entry.approved)
 }
 
 /// The approvals that the instances of a provider use.
@@ -485,13 +475,19 @@ fn approve_clusters_and_proxies(
     contexts: &[KubeContext],
     configured: &Proxies,
 ) -> Vec<String> {
+    let enforcement = Enforcement::of_component(entry);
+    let describe = |added: Grants| permissions::of_additions(enforcement, &added, &added);
     let approved = &mut entry.approved;
     let mut lines = Vec::new();
     for context in contexts {
         let new = context.cluster();
         if context.check(approved).is_err() {
             approved.clusters.insert(new.clone());
-            lines.push(format!("needs {new}"));
+            lines.extend(describe(
+                [Capability::Cluster(Box::new(new.clone()))]
+                    .into_iter()
+                    .collect(),
+            ));
             lines.extend(
                 context
                     .command_line()
@@ -515,7 +511,7 @@ fn approve_clusters_and_proxies(
         configured,
     )
     .beyond(approved);
-    lines.extend(proxies.iter().map(|proxy| format!("needs {proxy}")));
+    lines.extend(describe(proxies.clone()));
     approved.proxies.extend(proxies.proxies);
     lines
 }

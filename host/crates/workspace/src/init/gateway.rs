@@ -20,6 +20,7 @@ use pravo_specification::Root;
 
 use super::connections::{LockChanges, note_unused, note_unused_lists, proxies_for};
 use super::instances::{FoundInstance, FoundInstances, InstanceOrigin};
+use crate::base::permissions::{self, Enforcement};
 use crate::providers::{gateway_options, program, wasm_host};
 use crate::{Error, LoadedRoot, Loader};
 
@@ -125,19 +126,25 @@ fn approve_without_gateway(
 ) -> Vec<String> {
     let is_new = !gateway.optional;
     gateway.optional = true;
-    let defaults = is_new.then(|| {
-        format!(
-            "needs to run without the gateway, with {}; to avoid that, set gateway: true in \
-             $settings or in the $allow of each instance",
-            pravo_legacy::default_grants(&entry.package.short())
-        )
-    });
+    let mut lines = Vec::new();
+    if is_new {
+        lines.push(
+            "runs without the gateway, so it sees its credentials; to avoid that, set gateway: \
+             true in $settings or in the $allow of each instance"
+                .to_owned(),
+        );
+        let defaults = permissions::of_process(&entry.package.short(), &Allow::default());
+        lines.extend(defaults.into_iter().map(|line| line.text));
+    }
+
     let new = entry.unapproved(asked);
     entry.approved = entry.approved.union(&new);
-    defaults
-        .into_iter()
-        .chain(new.iter().map(super::connections::describe_need))
-        .collect()
+    lines.extend(permissions::of_additions(
+        Enforcement::Process,
+        &new,
+        &entry.approved,
+    ));
+    lines
 }
 
 /// Checks that this machine can give what `$allow` asks for behind the gateway, before anything is
@@ -310,15 +317,7 @@ fn approve_connections(
 ) -> Vec<String> {
     let new = gateway.unapproved(&needs.union(&proxies_for(needs.net.iter(), configured)));
     gateway.connections = gateway.connections.union(&new);
-    new.iter()
-        .map(|capability| {
-            format!(
-                "{}{}",
-                capability.verb(),
-                pravo_legacy::describe_need(&capability)
-            )
-        })
-        .collect()
+    permissions::of_additions(Enforcement::Gateway, &new, &gateway.grants())
 }
 
 /// Approves the needs that so far only a wider, unused approval covers, so that the user can delete
@@ -334,12 +333,7 @@ fn record_narrower(gateway: &mut LockedGateway, needs: &Needs) -> Vec<String> {
     gateway.connections = gateway.connections.union(&narrower);
     narrower
         .iter()
-        .map(|capability| {
-            format!(
-                "now only needs {}",
-                pravo_legacy::describe_need(&capability)
-            )
-        })
+        .map(|capability| format!("now only needs {capability}"))
         .collect()
 }
 

@@ -10,7 +10,35 @@ use pravo_model::capability::{Access, Capability};
 use pravo_registry::{Artifact, Entry, LockFile};
 
 use super::{Resolution, search};
+use crate::base::permissions::{self, Enforcement};
 use crate::{Error, Loader};
+
+/// A line for each proposal, which starts with the name of its provider.
+pub fn describe(resolution: &Resolution, proposals: &[Proposal]) -> Vec<String> {
+    let describe = |proposal: &Proposal| {
+        let mut binaries = resolution.binaries();
+        let enforcement =
+            if binaries.any(|binary| binary.locked.package.short() == proposal.package) {
+                Enforcement::Process
+            } else {
+                Enforcement::Sandbox { is_bundled: true }
+            };
+        let text = match &proposal.grant {
+            Capability::Fs(directory) if proposal.is_input_directory => {
+                permissions::input_directory(&directory.path)
+            }
+            other => {
+                let added = [other.clone()].into_iter().collect();
+                permissions::of_additions(enforcement, &added, &added).join(", ")
+            }
+        };
+        format!(
+            "{} {text} (named by {})",
+            proposal.package, proposal.named_by
+        )
+    };
+    proposals.iter().map(describe).collect()
+}
 
 /// Grants what was proposed and writes the lock file. Returns whether it has changed.
 pub fn grant(
@@ -18,6 +46,17 @@ pub fn grant(
     resolution: &mut Resolution,
     proposals: &[Proposal],
 ) -> Result<bool, Error> {
+    add_to(resolution, proposals);
+    // A development override keeps its approvals in its receipt, so the receipt has to be updated
+    // too.
+    resolution
+        .binaries()
+        .try_for_each(|binary| binary.register())?;
+    Ok(resolution.lock().write(loader.directory())?)
+}
+
+/// Adds what was proposed to the approvals of the providers, without writing anything.
+pub(super) fn add_to(resolution: &mut Resolution, proposals: &[Proposal]) {
     for provider in &mut resolution.providers {
         let package = provider.package().short();
         for proposal in proposals.iter().filter(|one| one.package == package) {
@@ -41,12 +80,6 @@ pub fn grant(
             }
         }
     }
-    // A development override keeps its approvals in its receipt, so the receipt has to be updated
-    // too.
-    resolution
-        .binaries()
-        .try_for_each(|binary| binary.register())?;
-    Ok(resolution.lock().write(loader.directory())?)
 }
 
 /// Finds the files and hosts that are not granted yet.

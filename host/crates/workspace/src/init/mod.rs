@@ -6,6 +6,7 @@ mod gateway;
 pub mod inputs;
 mod instances;
 mod modules;
+pub mod preview;
 mod resolution;
 mod search;
 pub mod served;
@@ -113,6 +114,13 @@ impl Installation {
             instances: instances_of(&root),
             modules,
         })
+    }
+
+    /// The `$allow` of each instance that the code has of a provider.
+    pub fn instances_of(&self, package: &pravo_registry::Package) -> &[InstanceAllow] {
+        self.instances
+            .get(&package.to_string())
+            .map_or(&[], Vec::as_slice)
     }
 
     /// Fetches the missing schemas and fills `.pravo`. The providers are started first, so nothing

@@ -259,8 +259,16 @@ impl BinaryPackage {
         let allow = parse_allow(&self.name, allow)?;
         self.check_approvals(&allow)?;
         let binary = self.runnable(allow.gateway)?;
+        let release = match &self.installed {
+            Some(installed) if !installed.is_override() => Some(activity::ProviderRelease {
+                version: installed.locked.version.to_string(),
+                source: installed.locked.source.to_string(),
+            }),
+            _ => None,
+        };
         let provider = Identity {
             package: self.package.to_string(),
+            release,
             hash: self
                 .installed
                 .as_ref()

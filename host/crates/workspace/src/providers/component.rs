@@ -54,6 +54,10 @@ pub(crate) fn source_of(locked: &LockedComponent, journal: Arc<Journal>) -> Sour
     let provider = Identity {
         package: locked.package.to_string(),
         hash: Some(locked.hash.to_string()),
+        release: Some(activity::ProviderRelease {
+            version: locked.version.to_string(),
+            source: locked.source.to_string(),
+        }),
         sandbox: activity::Sandbox::Component,
     };
     Source { journal, provider }

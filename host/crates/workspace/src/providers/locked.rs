@@ -86,6 +86,13 @@ impl LockedProviders {
         let components = loaded
             .iter()
             .filter_map(|provider| provider.artifact.as_ref().ok()?.as_component());
+
+        // A provider must not replace the file of a component, which the next upgrade would pin.
+        let component_files = components
+            .clone()
+            .filter_map(|pinned| pinned.locked.source.file(loader.directory()));
+        host.protect(component_files.map(Protected::Path));
+
         let behind_gateway = binaries
             .filter_map(|binary| binary.locked.gateway.as_ref())
             .map(LockedGateway::grants);

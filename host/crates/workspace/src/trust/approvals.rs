@@ -18,6 +18,7 @@ use pravo_wasm::WasmHost;
 
 use super::OUTSIDE;
 use super::guard::{Guard, MAX_FILE, VARIABLE, needs_review};
+use crate::base::permissions::{self, Enforcement};
 use crate::base::store::is_same_place;
 use crate::parameters::tofu_files;
 use crate::parameters::variables::{VariableFile, VariableOption};
@@ -111,20 +112,27 @@ impl Guard {
                 let moved = trusted
                     .component(&entry.package)
                     .filter(|reviewed| !entry.source.inherits_approvals_of(&reviewed.source));
-                let detail = moved
-                    .map(|reviewed| {
-                        format!(
-                            "its approvals are for {}, not for {}",
-                            reviewed.source, entry.source
-                        )
-                    })
-                    .unwrap_or_default();
+                let detail = moved.map(|reviewed| {
+                    format!(
+                        "its approvals are for {}, not for {}",
+                        reviewed.source, entry.source
+                    )
+                });
                 let summary = format!(
                     "provider {} needs what {} does not approve: {beyond}",
                     entry.package.short(),
                     self.lock_name().display()
                 );
-                return Err(Error::of(needs_merge(summary).with_detail(detail)));
+                let effects = permissions::of_additions(
+                    Enforcement::of_component(entry),
+                    &beyond,
+                    &entry.grants(),
+                );
+                let effects = effects.iter().map(|text| format!("It {text}."));
+                let detail: Vec<String> = detail.into_iter().chain(effects).collect();
+                return Err(Error::of(
+                    needs_merge(summary).with_detail(detail.join("\n")),
+                ));
             }
             self.check_commands(&CredentialFiles::of(
                 &entry.grants(),

@@ -10,11 +10,12 @@ use std::path::Path;
 use pravo_model::capability::{GrantPath, Grants};
 use pravo_net::credential::CredentialFiles;
 use pravo_registry::binary::{Binary, LockedBinary, LockedGateway, Platform};
-use pravo_registry::{Inventory, LockFile, Package, Resolver};
+use pravo_registry::{Entry, Inventory, LockFile, Package, Resolver};
 
 use super::approvals::needs_merge;
 use super::guard::{Guard, needs_review, refusal};
 use crate::Error;
+use crate::base::permissions::{self, LineStatus};
 
 /// The error for a binary, or an instance of one, that would run without the gateway.
 pub(crate) fn without_gateway(package: &str) -> Error {
@@ -74,7 +75,15 @@ impl Guard {
                     self.lock_name().display(),
                     beyond.join(", ")
                 );
-                return Err(Error::of(needs_merge(summary)));
+                let effects: Vec<String> =
+                    permissions::of_entry(&Entry::Binary(entry.clone()), trusted, lock)
+                        .into_iter()
+                        .filter(|line| line.status == LineStatus::New)
+                        .map(|line| format!("It {}.", line.text))
+                        .collect();
+                return Err(Error::of(
+                    needs_merge(summary).with_detail(effects.join("\n")),
+                ));
             }
 
             check_read_only(&name, &grants)?;

@@ -11,7 +11,8 @@ use pravo_model::capability::Allow;
 use pravo_model::state::{Annotation, AnnotationKey, StateView, TransactionId};
 use pravo_net::activity::Journal;
 pub use pravo_net::activity::{
-    Event, Instance, Kind, ProviderActivity, Report, Sandbox, Stage, Used,
+    Event, Identity, Instance, Kind, ProviderActivity, ProviderRelease, Report, Sandbox, Stage,
+    Used,
 };
 
 #[doc(hidden)]
@@ -24,6 +25,11 @@ use crate::{Diagnostic, Error, Workspace};
 /// The record that a transaction has stored, if any.
 pub fn stored(state: &dyn StateView, transaction: TransactionId) -> Result<Option<Report>, Error> {
     Ok(AnnotationKey::Activity(transaction).read_json(state)?)
+}
+
+/// The annotation that stores a report, unless the report is empty.
+fn annotation(transaction: TransactionId, report: &Report) -> Option<Annotation> {
+    (!report.providers.is_empty()).then(|| AnnotationKey::Activity(transaction).set_json(report))
 }
 
 /// What an instance has used, in this run and in the recorded applies.
@@ -99,11 +105,12 @@ fn add_usage(
     report: &Report,
     transaction: Option<u64>,
 ) {
-    for activity in report
-        .providers
-        .iter()
-        .filter(|one| one.provider.sandbox != Sandbox::Process)
-    {
+    let shows_usage = |activity: &&ProviderActivity| match activity.provider.sandbox {
+        Sandbox::Component => !activity.events.is_empty(),
+        Sandbox::Gateway => true,
+        Sandbox::Process => false,
+    };
+    for activity in report.providers.iter().filter(shows_usage) {
         for address in &activity.instances {
             if let Some(grants) = all.get_mut(address)
                 && grants.instance.provider.package == activity.provider.package
@@ -134,13 +141,26 @@ impl Workspace {
         transaction: TransactionId,
         plan: &Plan,
     ) -> Option<Annotation> {
+        annotation(transaction, &self.activity_with_plan(plan))
+    }
+
+    /// The annotation that names the providers of a plan before its apply changes anything, so that
+    /// the history has their releases even if the apply is killed.
+    pub(crate) fn releases_annotation(
+        &self,
+        transaction: TransactionId,
+        plan: &Plan,
+    ) -> Option<Annotation> {
+        annotation(transaction, &self.activity_with_plan(plan).without_events())
+    }
+
+    /// What the providers have done in this run, and in the run that has saved the plan.
+    fn activity_with_plan(&self, plan: &Plan) -> Report {
         let saved = plan
             .activity()
             .and_then(|text| serde_json::from_str::<Report>(text).ok());
         let parts = saved.into_iter().chain([self.activity()]);
-        let report = Report::new(parts.flat_map(|report| report.providers));
-        (!report.providers.is_empty())
-            .then(|| AnnotationKey::Activity(transaction).set_json(&report))
+        Report::new(parts.flat_map(|report| report.providers))
     }
 
     /// Warnings for the new refusals that none of these diagnostics reports.

@@ -4,6 +4,7 @@
 pub mod activity;
 mod memory;
 pub(crate) mod outputs;
+mod provider_changes;
 mod shell;
 
 use std::path::Path;

@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use pravo_diag::Diagnostic;
-use pravo_model::capability::Capability;
 use pravo_model::specification::Kind;
 use pravo_model::state::Record;
+use pravo_workspace::permissions::{self, LineStatus};
 use pravo_workspace::providers::{RECORD, REPLAY};
 use pravo_workspace::records::Schemas;
 
@@ -17,7 +17,6 @@ use super::{
     APPLY, COMPONENT, INIT, OWN_FILES, Release, Scenario, ScenarioMode, VALIDATE, copy_tree,
     listed_in,
 };
-use crate::commands::init::report::ProviderNeed;
 use crate::context::CommandContext;
 use crate::exit::Failure;
 
@@ -108,20 +107,12 @@ pub(super) fn run(
 /// release.
 fn approvals(earlier: &Release, current: &Release) -> String {
     let version = &earlier.manifest.version;
-    let approved = &earlier.manifest.needs;
-    let is_approved = |capability: &Capability| match capability {
-        Capability::Fs(wanted) => approved
-            .fs
+    let lines: String =
+        permissions::of_manifest(&current.manifest.needs, &earlier.manifest.needs, false)
             .iter()
-            .any(|grant| grant.covers_without_hidden(wanted)),
-        other => approved.covers(other),
-    };
-    let needs = current.manifest.needs.iter();
-    let lines: String = needs
-        .flat_map(|capability| ProviderNeed::of(&capability, approved, is_approved(&capability)))
-        .filter(|need| !need.is_approved)
-        .map(|need| format!("\n  {need}"))
-        .collect();
+            .filter(|line| line.status == LineStatus::New)
+            .map(|line| format!("\n  {}", line.text))
+            .collect();
     if lines.is_empty() {
         format!("Users of {version} will have nothing new to approve.")
     } else {

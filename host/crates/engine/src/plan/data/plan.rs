@@ -171,6 +171,18 @@ impl Plan {
         self.content.activity = activity;
     }
 
+    /// For the reviewer of a saved plan, a line for each provider whose release has changed, and
+    /// for each of its new permissions. The engine only carries the lines.
+    #[doc(hidden)]
+    pub fn provider_changes(&self) -> &[String] {
+        &self.content.provider_changes
+    }
+
+    #[doc(hidden)]
+    pub fn set_provider_changes(&mut self, lines: Vec<String>) {
+        self.content.provider_changes = lines;
+    }
+
     /// The tags whose values the specification puts into sensitive attributes or credentials, as
     /// they were given. Not saved in plan files.
     #[doc(hidden)]
@@ -432,6 +444,9 @@ pub(crate) struct Content {
     /// See [`Plan::activity`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) activity: Option<String>,
+    /// See [`Plan::provider_changes`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) provider_changes: Vec<String>,
     /// Whether the apply has found that other runs have changed the state since the plan.
     #[serde(skip)]
     pub(crate) is_rebased: bool,

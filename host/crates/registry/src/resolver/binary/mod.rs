@@ -5,9 +5,9 @@
 
 mod verify;
 
-use std::cell::OnceCell;
+use std::cell::{Cell, OnceCell};
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use pravo_model::capability::Grants;
 use semver::Version;
@@ -17,6 +17,7 @@ use super::version::VersionPreference;
 use super::{Installer, ResolveContext, VerifiedComponent};
 use crate::binaries::config::{TERRAFORM_LOCK, TerraformLock};
 use crate::binaries::installed::{Contents, Receipt};
+use crate::binaries::locked::Hashes;
 use crate::binaries::names::ProviderNames;
 use crate::binaries::store::{PlatformRelease, UnpackedPackage};
 use crate::binaries::{
@@ -26,12 +27,17 @@ use crate::requirement::ParsedRequirement;
 use crate::source::{Archive, BinaryOffer, PackageFiles, ProviderSearch};
 use crate::{Artifact, Entry, Error};
 
+/// From this size on, reading a package takes long enough for the user to wonder.
+const LARGE_PACKAGE_BYTES: u64 = 50_000_000;
+
 /// Finds, verifies and unpacks one of Terraform's providers.
 pub(crate) struct BinaryInstaller<'i> {
     context: &'i ResolveContext,
     wanted: &'i ParsedRequirement,
     terraform: &'i TerraformSetup,
     progress: &'i dyn Fn(&str),
+    /// Whether the user has been told that the package is being verified.
+    has_announced_hashing: Cell<bool>,
     names: ProviderNames,
     /// The entry in the lock file or in a development override's receipt, unless the address has
     /// changed since.
@@ -67,6 +73,7 @@ impl<'i> BinaryInstaller<'i> {
             wanted,
             terraform,
             progress,
+            has_announced_hashing: Cell::new(false),
             names,
             previous,
             inherited: OnceCell::new(),
@@ -135,7 +142,7 @@ impl<'i> BinaryInstaller<'i> {
         let platform = Platform::current();
         let locked = entry.hashes_of(&platform);
         let cached = |address| {
-            self.terraform.store.find(
+            self.find_in_store(
                 &PlatformRelease {
                     address,
                     version: &entry.version,
@@ -240,7 +247,37 @@ impl<'i> BinaryInstaller<'i> {
             directory: root.join(directory),
             hash,
         };
-        (store.is_pinned(entry, hash) && store.is_intact(&package)).then_some(package)
+        (store.is_pinned(entry, hash) && self.is_intact(&package)).then_some(package)
+    }
+
+    /// Finds an intact package in the machine's cache that matches one of the hashes.
+    fn find_in_store(
+        &self,
+        release: &PlatformRelease<'_>,
+        hashes: &Hashes,
+    ) -> Option<UnpackedPackage> {
+        let candidates = self.terraform.store.candidates(release, hashes);
+        candidates
+            .into_iter()
+            .find(|package| self.is_intact(package))
+    }
+
+    fn is_intact(&self, package: &UnpackedPackage) -> bool {
+        self.announce_hashing_of(&package.directory);
+        self.terraform.store.is_intact(package)
+    }
+
+    /// Tells the user if hashing the files in `directory` is going to take a while.
+    fn announce_hashing_of(&self, directory: &Path) {
+        self.announce_hashing(self.terraform.store.bytes_to_hash(directory));
+    }
+
+    /// Tells the user, once for each provider, that a package of this size is being verified.
+    fn announce_hashing(&self, bytes: u64) {
+        if bytes >= LARGE_PACKAGE_BYTES && !self.has_announced_hashing.replace(true) {
+            let name = self.wanted.package.short();
+            (self.progress)(&format!("Verifying {name} ({} MB)", bytes / 1_000_000));
+        }
     }
 
     /// Ensures that a platform has an `h1:` hash, which a package from any source can be checked

@@ -191,13 +191,14 @@ impl BinaryInstaller<'_> {
         };
 
         let (package, archive) = match &offer.payload {
-            PackageFiles::Directory(directory) => (
-                UnpackedPackage {
+            PackageFiles::Directory(directory) => {
+                self.announce_hashing_of(directory);
+                let package = UnpackedPackage {
                     directory: directory.clone(),
                     hash: store.hash(directory)?,
-                },
-                None,
-            ),
+                };
+                (package, None)
+            }
             PackageFiles::Archive(archive) => self.unpack(release, archive, &expected)?,
         };
         expected.check(archive, Some(package.hash))?;
@@ -218,7 +219,7 @@ impl BinaryInstaller<'_> {
 
         // Nothing is downloaded if the cache has a package that passes the checks.
         let cached = |hash: &PackageHash| {
-            let package = store.find(release, &[*hash].into())?;
+            let package = self.find_in_store(release, &[*hash].into())?;
             let archive = hash.is_archive().then_some(*hash);
             expected
                 .check(archive, Some(package.hash))
@@ -249,6 +250,7 @@ impl BinaryInstaller<'_> {
                 downloaded.map_err(|error| BinaryError::Oci(Box::new(error)))?
             }
         };
+        self.announce_hashing(file.metadata().map_or(0, |metadata| metadata.len()));
 
         // The archive's own hash is checked before anything is unpacked.
         let packed = file
@@ -262,6 +264,7 @@ impl BinaryInstaller<'_> {
         }
 
         archive::unpack(&file, &expected.from, &staging.directory)?;
+        self.announce_hashing_of(&staging.directory);
         let contents = store.hash(&staging.directory)?;
         if expected.check(Some(packed), Some(contents)).is_err() {
             // Terraform's `h1:` hash of an archive covers its directory entries, which that of the

@@ -193,6 +193,7 @@ async fn check_world(
         provider: Identity {
             package: "test/guest".to_owned(),
             hash: None,
+            release: None,
             sandbox: Sandbox::Component,
         },
     };

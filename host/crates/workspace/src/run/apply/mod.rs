@@ -227,7 +227,9 @@ impl PendingApply<'_> {
         *workspace.operator.rules() = RulePlacement::for_plan(&plan.plan);
 
         let memory = workspace.memory_annotation(Memory::before_apply)?;
-        let publisher = Publisher::new(lock.write()?, memory);
+        let writer = lock.write()?;
+        let releases = workspace.releases_annotation(writer.transaction(), &plan.plan);
+        let publisher = Publisher::new(writer, memory.into_iter().chain(releases).collect());
         let outdated = workspace
             .state_check()
             .outdated_reads(&*workspace.view()?)?;

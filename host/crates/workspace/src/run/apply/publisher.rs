@@ -18,12 +18,12 @@ use crate::{Error, Workspace};
 pub(super) struct Publisher {
     writer: Box<dyn StateWriter>,
     outcome: OnceLock<TransactionRecord>,
-    /// It is written with the engine's first annotations, which come before any change.
-    opening: Mutex<Option<Annotation>>,
+    /// These are written with the engine's first annotations, which come before any change.
+    opening: Mutex<Vec<Annotation>>,
 }
 
 impl Publisher {
-    pub(super) fn new(writer: Box<dyn StateWriter>, opening: Option<Annotation>) -> Arc<Self> {
+    pub(super) fn new(writer: Box<dyn StateWriter>, opening: Vec<Annotation>) -> Arc<Self> {
         Arc::new(Self {
             writer,
             outcome: OnceLock::new(),
@@ -115,12 +115,9 @@ impl StateWriter for Publisher {
         changes: Vec<Change>,
         mut annotations: Vec<Annotation>,
     ) -> Result<(), StateError> {
-        annotations.extend(
-            self.opening
-                .lock()
-                .ok()
-                .and_then(|mut opening| opening.take()),
-        );
+        if let Ok(mut opening) = self.opening.lock() {
+            annotations.append(&mut opening);
+        }
         self.writer.commit_annotated(changes, annotations).await
     }
 

@@ -78,6 +78,7 @@ impl Workspace {
             .without_secrets(self.providers(), &*self.view()?)
             .map_err(Error::of)?;
         plan.set_activity(self.activity_of_plan());
+        plan.set_provider_changes(self.provider_changes()?);
         if keys.is_empty() {
             for tag in plan.withhold_tags() {
                 let what = codec::describe(&tag);

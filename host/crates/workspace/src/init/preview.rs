@@ -1,0 +1,108 @@
+//! Finds out early what `init` will need approved later, so that it can ask only one question.
+//!
+//! The files, hosts and clusters that the code names are known only once the code is evaluated,
+//! which takes the providers' schemas. To get the schemas before anything is approved, the providers
+//! are started without any permissions, as they are for validation. A preview approves nothing: the
+//! later steps of `init` still run, and ask about whatever the preview has missed.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_legacy::Proposal;
+use pravo_registry::binary::Binary;
+use pravo_registry::{LockFile, Resolution};
+
+use super::connections::Connections;
+use super::{Installation, inputs};
+use crate::{Loader, Reporter};
+
+/// The size limit of a receipt or a lock file that has to be put back.
+const MAX_BACKUP_BYTES: u64 = 4 << 20;
+
+/// The lines for the inputs and connections of providers that are not installed yet. There are none
+/// if this machine cannot start the providers without permissions, or if anything fails. The later
+/// steps report such a failure.
+pub async fn before_installing(loader: &Loader, installation: &Installation) -> Vec<String> {
+    let resolution = &installation.approved;
+    // The receipt of a development override would contain the approvals.
+    if !installation.may_skip_approval(loader) || resolution.binaries().any(Binary::is_override) {
+        return Vec::new();
+    }
+
+    // If the user declines an upgrade, the root has to go on using the earlier release.
+    let replaced = resolution
+        .binaries()
+        .map(Binary::receipt_path)
+        .chain([LockFile::unapproved_path(loader.directory())]);
+    let Some(_backups) = replaced.map(FileBackup::of).collect::<Option<Vec<_>>>() else {
+        return Vec::new();
+    };
+
+    let loader = silenced(loader);
+    if installation.install_unapproved(&loader).await.is_err() {
+        return Vec::new();
+    }
+    let loader = loader.with_unapproved_providers();
+    let proposals = inputs::propose(&loader, resolution);
+    let mut lines = inputs::describe(resolution, &proposals);
+    lines.extend(connections(&loader, resolution, &proposals).await);
+    lines
+}
+
+/// The lines for the connections that installed providers need once `proposals` are approved.
+pub async fn connections(
+    loader: &Loader,
+    resolution: &Resolution,
+    proposals: &[Proposal],
+) -> Vec<String> {
+    let mut resolution = resolution.clone();
+    inputs::add_to(&mut resolution, proposals);
+    match Connections::propose(&silenced(loader), &resolution.lock()).await {
+        Ok(Some(connections)) => connections.needed().to_vec(),
+        Ok(None) | Err(_) => Vec::new(),
+    }
+}
+
+/// A loader without notes and warnings, because the later steps of `init` print the same ones.
+fn silenced(loader: &Loader) -> Loader {
+    loader.clone().with_reporter(Arc::new(SilentReporter))
+}
+
+struct SilentReporter;
+
+impl Reporter for SilentReporter {
+    fn warn(&self, _: &[Diagnostic], _: &SourceMap) {}
+
+    fn note(&self, _: &str) {}
+}
+
+/// Restores a file in the root's cache when it is dropped.
+struct FileBackup {
+    path: PathBuf,
+    /// `None` if the file did not exist.
+    text: Option<String>,
+}
+
+impl FileBackup {
+    /// Returns `None` if the file exists and cannot be read.
+    fn of(path: PathBuf) -> Option<Self> {
+        let text = match pravo_files::read_text(&path, MAX_BACKUP_BYTES) {
+            Ok(text) => Some(text),
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => None,
+            Err(_) => return None,
+        };
+        Some(Self { path, text })
+    }
+}
+
+impl Drop for FileBackup {
+    fn drop(&mut self) {
+        // If this fails, the next command finds that the cache does not match pravo.lock, and asks
+        // for `pravo init`.
+        let _ = match &self.text {
+            Some(text) => pravo_files::replace(&self.path, text.as_bytes()),
+            None => std::fs::remove_file(&self.path),
+        };
+    }
+}
