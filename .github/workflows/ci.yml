@@ -30,14 +30,14 @@ jobs:
     env:
       PRAVO_PARTS_DIR: /opt/pravo-parts
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.26"
           cache: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
@@ -50,12 +50,12 @@ jobs:
           key: ${{ matrix.job }}
           save-if: ${{ github.ref == 'refs/heads/main' }}
       - name: Cache the services and the tools
-        uses: actions/cache@v4
+        uses: actions/cache@v6
         with:
           path: ${{ env.PRAVO_PARTS_DIR }}
           key: parts-${{ matrix.job }}-${{ hashFiles('.ci/parts', '.ci/tool', '.ci/node') }}
       - run: CARGO_TARGET_DIR="$PWD/target" .ci/run ${{ matrix.job }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() && matrix.job != 'lint' }}
         with:
           name: test-times-${{ matrix.job }}

@@ -29,7 +29,7 @@ jobs:
     container: rust:1.95-bookworm
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - name: Let the build read the commit
@@ -46,7 +46,7 @@ jobs:
       - run: apt-get update && apt-get install -y --no-install-recommends python3-venv
       - run: make package
       - run: .ci/check-package target/dist
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: dist-${{ matrix.runner }}
           path: target/dist
@@ -59,7 +59,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           pattern: dist-*
       - name: Gather the packages and check them

@@ -9,7 +9,9 @@
 #   STATE_PASSPHRASE   a secret, if the state is encrypted
 #
 # A pull request can print the state, and whatever the role may read. Unless everyone who can open one may
-# see that, add required reviewers to the environment.
+# see that, add required reviewers to the environment. In a private repository, that needs GitHub Enterprise.
+#
+# In a public repository, this workflow starts only if an Actions policy allows `pull_request_target`.
 name: plan
 
 # This event runs the workflow as it is on main, with its credentials. Never add a step that runs code from `change`.
@@ -36,7 +38,7 @@ jobs:
       id-token: write
       pull-requests: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           path: target
           fetch-depth: 0
@@ -56,7 +58,7 @@ jobs:
           echo "$SHA256  $RUNNER_TEMP/pravo.tar.gz" | sha256sum --check
           tar -xzf "$RUNNER_TEMP/pravo.tar.gz" --strip-components=1 -C "$RUNNER_TEMP"
           echo "$RUNNER_TEMP/bin" >> "$GITHUB_PATH"
-      - uses: aws-actions/configure-aws-credentials@v5
+      - uses: aws-actions/configure-aws-credentials@v6
         with:
           role-to-assume: ${{ vars.PLAN_ROLE }}
           aws-region: ${{ env.AWS_REGION }}
