@@ -12,7 +12,7 @@ use std::sync::PoisonError;
 use cap_std::ambient_authority;
 use cap_std::fs::{Dir, File, MetadataExt, OpenOptions, OpenOptionsExt, Permissions};
 
-use super::entry::{DirectoryEntry, PERMISSION_BITS};
+use super::entry::{DirectoryEntry, PERMISSION_BITS, link_metadata};
 use super::error::{During, FailedOperation, FileError};
 use super::{CallFiles, FinalSymlink, RENAME_LOCK, hidden};
 use crate::bindings::files::ErrorCode;
@@ -173,7 +173,7 @@ impl Drop for AtomicReplacement {
 
 /// The permissions of the file that is about to be replaced, or `None` if there is no such file.
 fn existing_permissions(entry: &DirectoryEntry) -> Result<Option<Permissions>, FailedOperation> {
-    match entry.directory.symlink_metadata(&entry.name) {
+    match link_metadata(&entry.directory, &entry.name) {
         Ok(metadata) if metadata.is_dir() => Err(FailedOperation::host(
             "open",
             ErrorCode::IsADirectory,

@@ -8,7 +8,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::PoisonError;
 
-use cap_std::fs::{Dir, File};
+use cap_std::fs::{Dir, File, Metadata};
 use rustix::fs::{Mode, OFlags, RawMode, openat};
 
 use super::error::{During, FailedOperation};
@@ -92,7 +92,7 @@ impl DirectoryEntry {
 
     /// Whether the entry is a regular file. A link is not followed.
     pub(super) fn is_regular_file(&self) -> io::Result<bool> {
-        Ok(self.directory.symlink_metadata(&self.name)?.is_file())
+        Ok(link_metadata(&self.directory, &self.name)?.is_file())
     }
 
     /// Opens the entry for writing, without blocking and without following a link.
@@ -107,4 +107,11 @@ impl DirectoryEntry {
         let descriptor = openat(&self.directory, &self.name, flags, mode)?;
         Ok(descriptor.into())
     }
+}
+
+/// The metadata of a path in `directory`. A final link is not followed.
+pub(super) fn link_metadata(directory: &Dir, path: impl AsRef<Path>) -> io::Result<Metadata> {
+    // For a bare name, cap-std 4.0 converts the timestamps itself, and panics on the earliest one
+    // that a file can have. For a longer path on Linux, the standard library converts them.
+    directory.symlink_metadata(Path::new(".").join(path))
 }

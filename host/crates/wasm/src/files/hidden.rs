@@ -7,7 +7,7 @@ use cap_std::fs::Dir;
 use pravo_model::capability::{has_hidden_name, is_git_name};
 use pravo_model::reserved::fold;
 
-use super::entry::DirectoryEntry;
+use super::entry::{DirectoryEntry, link_metadata};
 use super::error::{During, FailedOperation};
 
 pub(super) const GIT_DENIAL: &str = "it belongs to Git, and no permission includes that";
@@ -71,7 +71,7 @@ pub(super) fn check_new_entry(
     directory: &Dir,
     new: &Path,
 ) -> Result<(), FailedOperation> {
-    if is_last_missing_marker(new, |name| directory.symlink_metadata(name).is_ok()) {
+    if is_last_missing_marker(new, |name| link_metadata(directory, name).is_ok()) {
         return Err(FailedOperation::denied(verb, NEW_REPOSITORY_DENIAL));
     }
     Ok(())
@@ -86,7 +86,7 @@ pub(super) fn movable_contents(
     let DirectoryEntry {
         directory, name, ..
     } = moved;
-    if !directory.symlink_metadata(name).during(verb)?.is_dir() {
+    if !link_metadata(directory, name).during(verb)?.is_dir() {
         return Ok(Vec::new());
     }
 

@@ -23,6 +23,10 @@
 //! its file. They cannot create links. Hard links are checked only against the root's own files.
 //! Any other hard link in a granted directory counts as a file of that directory, whatever other
 //! names it has.
+//!
+//! Paths are opened with cap-std. wasmtime maintains its own copy of that code, and fixes faults
+//! there that cap-std may still have. After an upgrade of either, compare `filesystem/primitives`
+//! in `wasmtime-wasi` with `cap-primitives`, and add a test for each fix to `wasmtime_fixes.rs`.
 
 mod advice;
 mod atomic;
@@ -55,6 +59,7 @@ use crate::bindings::files::ErrorCode;
 pub use advice::Served;
 pub(crate) use atomic::AtomicReplacement;
 pub(crate) use call::CallFiles;
+use entry::link_metadata;
 pub(crate) use error::FileError;
 use error::{During, FailedOperation};
 use guard::Guard;
@@ -411,7 +416,7 @@ impl GrantedPath {
         (1..=followed).find_map(|end| {
             let (prefix, rest) = components.split_at_checked(end)?;
             let prefix: PathBuf = prefix.iter().collect();
-            if !self.directory.symlink_metadata(&prefix).ok()?.is_symlink() {
+            if !link_metadata(&self.directory, &prefix).ok()?.is_symlink() {
                 return None;
             }
             let link = self.directory.read_link_contents(&prefix).ok()?;

@@ -7,7 +7,7 @@ use cap_std::fs::{Dir, DirBuilder, File, Metadata, OpenOptions};
 use pravo_model::capability::Access;
 use rustix::fs::OFlags;
 
-use super::entry::{DirectoryEntry, PERMISSION_BITS};
+use super::entry::{DirectoryEntry, PERMISSION_BITS, link_metadata};
 use super::error::{During, FailedOperation, FailureCause, FileError, too_large};
 use super::guard::is_same_file;
 use super::{CallFiles, FinalSymlink};
@@ -133,7 +133,7 @@ impl CallFiles {
                 let metadata = if follow {
                     directory.metadata(relative)
                 } else {
-                    directory.symlink_metadata(relative)
+                    link_metadata(directory, relative)
                 }
                 .during(verb)?;
                 if path.ends_with('/') && !metadata.is_dir() {
@@ -182,6 +182,13 @@ impl CallFiles {
             super::check_path_syntax("mkdir", path)?;
         }
 
+        // The loop recognises the directory itself by comparing with `path`, and no prefix ends in
+        // a slash.
+        let path = match path.trim_end_matches('/') {
+            "" if !path.is_empty() => "/",
+            trimmed => trimmed,
+        };
+
         let mut created = 0;
         for part in prefixes(path) {
             match self.stat(part, true) {
@@ -222,7 +229,7 @@ impl CallFiles {
     /// access, so that the error names the grant that `mkdir` needs, also if a link leads out.
     fn mkdir_refusal(&self, part: &str, stat_error: FileError) -> FileError {
         let look =
-            |directory: &Dir, relative: &Path| directory.symlink_metadata(relative).during("mkdir");
+            |directory: &Dir, relative: &Path| link_metadata(directory, relative).during("mkdir");
         let refused = self
             .with_granted_path("mkdir", part, Access::Write, FinalSymlink::Follow, look)
             .err()

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use pravo_model::capability::Access;
 use pravo_protected::{Project, Refusal};
 
-use super::entry::DirectoryEntry;
+use super::entry::{DirectoryEntry, link_metadata};
 use super::error::{During, FailedOperation};
 use super::resolve::PathComponents;
 use super::{FileSandbox, hidden};
@@ -55,7 +55,7 @@ impl FileSandbox {
         };
         hidden::check_new_entry(verb, &to.directory, &to.name)?;
 
-        let moved = from.directory.symlink_metadata(&from.name).during(verb)?;
+        let moved = link_metadata(&from.directory, &from.name).during(verb)?;
         if moved.is_file() {
             return Ok(());
         }

@@ -1,4 +1,5 @@
 mod hidden;
+mod wasmtime_fixes;
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -101,6 +102,32 @@ fn a_granted_directory_is_made_when_it_is_first_written_in() {
             .unwrap_err()
             .contains("permission denied")
     );
+}
+
+#[test]
+fn a_recursive_mkdir_is_refused_with_a_trailing_slash_too() {
+    let ground = Ground::new(r#"{"fs":[{"path":"out","access":"write"}]}"#);
+    for path in [
+        "other",
+        "other/",
+        "other/a//",
+        "../outside/new/",
+        "out/.hidden/",
+        "//",
+    ] {
+        let error = ground
+            .files
+            .create_directory(path, 0o755, true)
+            .unwrap_err();
+        assert_eq!(error.code, ErrorCode::Denied, "{path}");
+    }
+    ground.assert_outside_untouched();
+
+    ground
+        .files
+        .create_directory("out/a/b/", 0o755, true)
+        .unwrap();
+    assert!(ground.path("root/out/a/b").is_dir());
 }
 
 #[test]
