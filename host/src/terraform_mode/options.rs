@@ -25,6 +25,7 @@ const WITH_VALUE: &[&str] = &[
     "parallelism",
     "platform",
     "plugin-dir",
+    "policies",
     "relocate",
     "replace",
     "retry",

@@ -73,13 +73,19 @@ pub(super) fn version(Peer { program, version }: Peer) -> String {
 }
 
 pub(super) fn version_json(release: Peer) -> Json {
-    json!({
+    let mut document = json!({
         "terraform_version": release.version.to_string(),
         "platform": Platform::current().to_string(),
         "provider_selections": {},
         "terraform_outdated": false,
         "pravo_version": PRAVO_VERSION,
-    })
+    });
+    if release.has_version_format()
+        && let Some(fields) = document.as_object_mut()
+    {
+        fields.insert("format_version".to_owned(), json!("1.0"));
+    }
+    document
 }
 
 pub(super) fn instead_of_command(command: &[&str]) -> String {
@@ -105,6 +111,10 @@ pub(super) fn instead_of_option(name: &str) -> &'static str {
              another root"
         }
         "backup" => "the state keeps its history, and pravo state backup FILE copies it",
+        "policies" => {
+            "pravo cannot enforce Terraform Policy, which came with Terraform 1.17; use Terraform \
+             itself, or write the rules in CUE and name them in $settings.policies"
+        }
         "from-module" => "let Terraform itself write the files",
         "plan" => "leave it out to evaluate against the state",
         _ => "leave it out, or see pravo --help for the equivalent",

@@ -2,6 +2,30 @@
 
 use super::simple::{Project, data};
 
+fn requiring(requirement: &str) -> String {
+    format!("terraform {{\nrequired_providers {{\na = {requirement}\n}}\n}}")
+}
+
+#[test]
+fn mocks_of_ephemeral_resources_are_refused_by_name() {
+    for (test, name) in [
+        (
+            "mock_provider \"a\" {\nmock_ephemeral \"a_b\" {}\n}",
+            "mock_ephemeral",
+        ),
+        ("override_ephemeral {}", "override_ephemeral"),
+        (
+            "run \"a\" {\noverride_ephemeral {}\n}",
+            "override_ephemeral",
+        ),
+    ] {
+        Project::new(&[("main.tf", &data("a", "")), ("main.tftest.hcl", test)])
+            .pravo("test")
+            .exits(1)
+            .says(&[&format!("`{name}` is not supported"), "Terraform 1.17"]);
+    }
+}
+
 #[test]
 fn newer_syntax_is_refused_by_name() {
     for (code, name) in [
@@ -33,6 +57,15 @@ fn newer_syntax_is_refused_by_name() {
             "terraform {\nbackend \"local\" { path = var.a }\n}".into(),
             "in `path`",
         ),
+        (
+            requiring("{ source = \"${var.a}/a\" }"),
+            "in `required_providers`",
+        ),
+        (
+            requiring("{ version = local.a }"),
+            "in `required_providers`",
+        ),
+        (requiring("var.a"), "in `required_providers`"),
     ] {
         let importing = data("a", "") + "import {\nto = terraform_data.a\nid = 1\n}";
         Project::new(&[("main.tf", &code), ("importing/main.tf", &importing)])

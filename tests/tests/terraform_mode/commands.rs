@@ -41,6 +41,11 @@ fn the_lines_that_tools_send_are_accepted() {
     checkout
         .shell("TF_CLI_ARGS_plan=-destroy bin/terraform plan -destroy=false")
         .prints(&[NO_CHANGES]);
+
+    checkout.0.write(".terraform-version", "1.17.0");
+    checkout
+        .linked("version -json")
+        .prints(&["1.17.0", "format_version"]);
 }
 
 #[test]
@@ -51,6 +56,8 @@ fn anything_else_is_refused_and_changes_nothing() {
     for (line, reason) in [
         ("login", "use Terraform itself"),
         ("plan -json", "show -json FILE"),
+        ("plan -policies rules", "cannot enforce Terraform Policy"),
+        ("apply -policies=rules", "cannot enforce Terraform Policy"),
         (
             "state mv -dry-run terraform_data.a terraform_data.b",
             "does not support -dry-run",

@@ -128,7 +128,7 @@ impl Peer {
     /// The last series of its program whose rules are listed here.
     pub fn last_known(self) -> (u64, u64) {
         match self.program {
-            Program::Terraform => (1, 16),
+            Program::Terraform => (1, 17),
             Program::OpenTofu => (1, 13),
         }
     }
@@ -164,6 +164,12 @@ impl Peer {
     /// Whether a `terraform_data` has the attribute `store`.
     pub(crate) fn has_data_store(self) -> bool {
         self.is_from(Some(16), None)
+    }
+
+    /// Whether the output of `version -json` has a `format_version`.
+    #[doc(hidden)]
+    pub fn has_version_format(self) -> bool {
+        self.is_from(Some(17), None)
     }
 
     /// Whether its `base64gzip` is known to give other bytes than pravo's.

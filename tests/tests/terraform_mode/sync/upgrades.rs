@@ -144,9 +144,9 @@ fn only_a_plan_that_destroys_warns_about_an_unknown_version() {
         return;
     };
     team.write("main.tf", &object("b"));
-    team.upgrade("1.16.99", |_| {});
+    team.upgrade("1.17.99", |_| {});
     assert!(!team.plans("1 to destroy").contains(WARNING));
-    team.upgrade("1.17.0", |_| {});
+    team.upgrade("1.18.0", |_| {});
     assert!(team.plans("1 to destroy").contains(WARNING));
     team.write("main.tf", &(object("a") + &object("b")));
     assert!(!team.plans("0 to destroy").contains(WARNING));

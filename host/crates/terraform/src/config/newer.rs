@@ -9,6 +9,7 @@ use pravo_hcl::syntax::{Content, Expression, Label};
 use super::blocks::Decoded;
 
 pub(crate) const LATER: &str = "a version of Terraform after 1.15";
+pub(super) const TERRAFORM_1_17: &str = "Terraform 1.17";
 const ACTIONS: &str = "the actions and queries of Terraform 1.14";
 const EXPERIMENTS: &str = "Terraform's experimental builds";
 pub(super) const OPENTOFU: &str = "OpenTofu";
@@ -21,6 +22,16 @@ const UNSUPPORTED: &[(&str, &str, &str)] = &[
     ("a file", "language", OPENTOFU),
     ("a `lifecycle` block", "action_trigger", ACTIONS),
     ("a `lifecycle` block", "destroy", LATER),
+    ("a mock file", "mock_ephemeral", TERRAFORM_1_17),
+    ("a mock file", "override_ephemeral", TERRAFORM_1_17),
+    ("a `mock_provider` block", "mock_ephemeral", TERRAFORM_1_17),
+    (
+        "a `mock_provider` block",
+        "override_ephemeral",
+        TERRAFORM_1_17,
+    ),
+    ("a `run` block", "override_ephemeral", TERRAFORM_1_17),
+    ("a test file", "override_ephemeral", TERRAFORM_1_17),
     ("a `provider` block", "for_each", OPENTOFU),
     ("terraform_data", "store", LATER),
     ("a `terraform` block", "encryption", OPENTOFU),
@@ -64,6 +75,11 @@ pub(super) fn check_names(place: &str, content: &Content) -> Decoded<()> {
 /// Refuses variables and local values in an argument that must be a constant in Terraform, but not
 /// in OpenTofu.
 pub(super) fn check_constant(name: &str, value: &Expression) -> Decoded<()> {
+    refuse_variables(name, value, OPENTOFU)
+}
+
+/// Refuses variables and local values in `name`, where only `origin` allows them.
+pub(super) fn refuse_variables(name: &str, value: &Expression, origin: &str) -> Decoded<()> {
     match value
         .references()
         .iter()
@@ -71,7 +87,7 @@ pub(super) fn check_constant(name: &str, value: &Expression) -> Decoded<()> {
     {
         Some(reference) => Err(unsupported(
             format_args!("a variable or a local value in `{name}`"),
-            OPENTOFU,
+            origin,
             reference.span,
         )),
         None => Ok(()),

@@ -6,7 +6,7 @@ use pravo_hcl::syntax::{Attribute, Expression};
 use pravo_hcl::value::Name;
 
 use super::blocks::{BlockSchema, Decoded, ESCAPE, MergedBlock, identifier, invalid, suggestion};
-use super::newer::{OPENTOFU, unsupported};
+use super::newer::{OPENTOFU, TERRAFORM_1_17, refuse_variables, unsupported};
 use super::traversal::{Traversal, TraversalStep, list};
 use super::{BUILTIN_PROVIDER, Constants, Module, Provider, ProviderName, RequiredProvider};
 
@@ -171,11 +171,14 @@ pub(crate) fn requirement(
     Attribute { name, value }: &Attribute,
     constants: &Constants,
 ) -> Decoded<RequiredProvider> {
+    let constant = |written: &Expression| {
+        refuse_variables("required_providers", written, TERRAFORM_1_17)?;
+        constants.string(written)
+    };
+
     let mut required = implied(&name.text, name.span);
     let Some(items) = value.as_map() else {
-        required
-            .versions
-            .push((constants.string(value)?, value.span));
+        required.versions.push((constant(value)?, value.span));
         return Ok(required);
     };
     for item in items {
@@ -186,11 +189,9 @@ pub(crate) fn requirement(
         match key.as_str() {
             "source" => {
                 (required.package, required.host) =
-                    source(&constants.string(&item.value)?, item.value.span)?
+                    source(&constant(&item.value)?, item.value.span)?
             }
-            "version" => {
-                required.versions = vec![(constants.string(&item.value)?, item.value.span)]
-            }
+            "version" => required.versions = vec![(constant(&item.value)?, item.value.span)],
             "configuration_aliases" => required.aliases = aliases(&name.text, &item.value)?,
             _ => {
                 return Err(

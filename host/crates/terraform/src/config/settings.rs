@@ -2,6 +2,7 @@
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 use pravo_diag::Span;
 use pravo_hcl::syntax::{Block, Body};
@@ -22,8 +23,10 @@ const SETTINGS: BlockSchema = BlockSchema {
     ],
 };
 
-/// The minor versions of Terraform 1 whose code pravo runs, each with its last known patch.
-const RELEASES: [(u64, u64); 6] = [(11, 4), (12, 2), (13, 5), (14, 9), (15, 9), (16, 3)];
+/// The minor versions of Terraform 1 whose code pravo runs.
+const MINOR_VERSIONS: RangeInclusive<u64> = 11..=17;
+/// No rule depends on the patch number, so patches count even before they are released.
+const PATCHES: RangeInclusive<u64> = 0..=99;
 
 /// Where the settings that a module may have only once were first seen, outside its override files.
 pub(super) struct SettingsDecoder {
@@ -130,11 +133,10 @@ fn backend_settings(body: &Body, constants: &Constants) -> Decoded<BTreeMap<Name
     attributes.chain(blocks).collect()
 }
 
-/// Whether a constraint allows one of [`RELEASES`]. `None` if it is malformed.
+/// Whether a constraint allows one of [`MINOR_VERSIONS`]. `None` if it is malformed.
 fn allows_a_release(constraint: &str) -> Option<bool> {
-    let mut releases: Vec<_> = RELEASES
-        .iter()
-        .flat_map(|&(minor, last)| (0..=last).map(move |patch| [1, minor, patch]))
+    let mut releases: Vec<_> = MINOR_VERSIONS
+        .flat_map(|minor| PATCHES.map(move |patch| [1, minor, patch]))
         .collect();
     for term in constraint.split(',') {
         let (operator, version) = term.split_at(term.find(|c: char| c.is_ascii_digit())?);

@@ -214,14 +214,16 @@ fn the_settings_can_be_read_without_values() {
 }
 
 #[test]
-fn required_version_warns_outside_1_11_to_1_16() {
+fn required_version_warns_outside_1_11_to_1_17() {
     for (constraint, warns) in [
         ("~> 1.11.0", false),
         (">= 1.12", false),
         ("1.13.5", false),
         ("~> 1.15.5", false),
         (">= 1.16", false),
-        (">= 1.17", true),
+        ("1.16.4", false),
+        ("~> 1.17.2", false),
+        (">= 1.18", true),
         ("< 1.11", true),
     ] {
         let read = read(

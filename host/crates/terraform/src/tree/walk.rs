@@ -459,7 +459,7 @@ impl<'r, 'a> TreeWalk<'r, 'a> {
             warnings.push(
                 Diagnostic::warning(
                     VERSION,
-                    "`required_version` excludes Terraform 1.11 to 1.16, whose rules pravo knows",
+                    "`required_version` excludes Terraform 1.11 to 1.17, whose rules pravo knows",
                 )
                 .at(span, ""),
             );
