@@ -12,8 +12,7 @@ use reqwest::blocking::{self, Response};
 use url::Url;
 
 use super::{
-    Client, Error, FailedAttempt, MAX_REDIRECTS, is_https, is_transient, next_link,
-    redirect_target, transient,
+    Client, Error, FailedAttempt, MAX_REDIRECTS, is_https, is_transient, next_link, redirect_target,
 };
 
 /// How much of the body of an unsuccessful response is read.
@@ -119,11 +118,12 @@ impl Client {
     ) -> Result<Reply<Body>, Error> {
         self.retrying(&request.url, |client| {
             let (response, is_from_origin) = self.follow(client, request)?;
-            if is_transient(response.status()) {
-                return Err(transient(&response).at(response.url(), &request.url));
-            }
             let status = response.status();
             let url = response.url().clone();
+            if is_transient(status) {
+                return Err(self.transient(response).at(&url, &request.url));
+            }
+
             let headers = response.headers().clone();
             let body = if status.is_success() {
                 let mut body = new_body()
@@ -132,13 +132,7 @@ impl Client {
                     .map_err(|failed| failed.at(&url, &request.url))?;
                 Ok(body)
             } else {
-                let mut complaint = Vec::new();
-                // The status says enough if the explanation breaks off.
-                let _ = self
-                    .paced(response)
-                    .take(MAX_COMPLAINT)
-                    .read_to_end(&mut complaint);
-                Err(complaint)
+                Err(self.start_of_body(response))
             };
             Ok(Reply {
                 status,
@@ -234,6 +228,17 @@ impl Client {
             return Err(FailedAttempt::Final(Error::TooLarge(request.max_bytes)));
         }
         Ok(())
+    }
+
+    /// Reads the beginning of the body of an unsuccessful response.
+    pub(super) fn start_of_body(&self, response: Response) -> Vec<u8> {
+        let mut start = Vec::new();
+        // The status says enough if the explanation breaks off.
+        let _ = self
+            .paced(response)
+            .take(MAX_COMPLAINT)
+            .read_to_end(&mut start);
+        start
     }
 
     fn paced(&self, response: Response) -> PacedBody {

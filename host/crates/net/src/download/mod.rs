@@ -4,6 +4,7 @@
 //! Credentials are sent only to the origin that they were given for, and a redirect never leads
 //! from HTTPS to plain HTTP.
 
+mod complaint;
 pub mod exchange;
 mod netrc;
 
@@ -22,6 +23,7 @@ use reqwest::blocking::{self, ClientBuilder, RequestBuilder, Response};
 use reqwest::redirect;
 use url::Url;
 
+pub use self::complaint::{Complaint, advice_for_busy_server};
 use crate::connection::tls::{CRYPTO, verified_by};
 use crate::verifier::{Check, Verifier};
 use crate::{DEFAULT_USER_AGENT, system};
@@ -50,16 +52,18 @@ pub enum Login<'t> {
 #[non_exhaustive]
 pub enum Error {
     /// The server answered 401 or 403.
-    #[error("the server answered {status}")]
+    #[error("the server answered {status}{complaint}")]
     Refused {
         /// The status of the response.
         status: StatusCode,
         /// Whether the request had credentials of any kind.
         had_login: bool,
+        /// The server's own words.
+        complaint: Complaint,
     },
     /// The server answered with any other status except 200.
-    #[error("the server answered {0}")]
-    Status(StatusCode),
+    #[error("the server answered {0}{1}")]
+    Status(StatusCode, Complaint),
     /// The last attempt exceeded the timeout.
     #[error("timed out after {} s", .0.as_secs())]
     TimedOut(Duration),
@@ -102,6 +106,14 @@ impl Error {
         match self {
             Self::Redirected { cause, .. } => cause,
             other => other,
+        }
+    }
+
+    /// The status, if the server kept answering with status 429 or a server error.
+    pub fn busy_status(&self) -> Option<StatusCode> {
+        match self.underlying() {
+            Self::Status(status, _) if is_transient(*status) => Some(*status),
+            _ => None,
         }
     }
 }
@@ -318,7 +330,9 @@ impl Client {
                 .map_err(|error| self.interrupted(&error.without_url()).at(&next, url))?;
             let Some(target) = redirect_target(&response) else {
                 let had_login = has_login(url) || !matches!(authorization, Authorization::None);
-                return successful(response, had_login).map_err(|failed| failed.at(&next, url));
+                return self
+                    .successful(response, had_login)
+                    .map_err(|failed| failed.at(&next, url));
             };
             if is_https(response.url()) && !is_https(&target) {
                 return Err(failed("it redirects from https to another scheme"));
@@ -326,6 +340,41 @@ impl Client {
             next = target;
         }
         Err(failed("too many redirects"))
+    }
+
+    fn successful(&self, response: Response, had_login: bool) -> Result<Response, FailedAttempt> {
+        let status = response.status();
+        if status == StatusCode::OK {
+            return Ok(response);
+        }
+        if is_transient(status) {
+            return Err(self.transient(response));
+        }
+
+        let complaint = Complaint::read(status, &self.start_of_body(response));
+        Err(FailedAttempt::Final(match status {
+            StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => Error::Refused {
+                status,
+                had_login,
+                complaint,
+            },
+            _ => Error::Status(status, complaint),
+        }))
+    }
+
+    /// Describes a response with status 429 or a server error.
+    fn transient(&self, response: Response) -> FailedAttempt {
+        let status = response.status();
+        let pause = response
+            .headers()
+            .get(RETRY_AFTER)
+            .and_then(|value| value.to_str().ok()?.parse().ok())
+            .map(Duration::from_secs);
+        let complaint = Complaint::read(status, &self.start_of_body(response));
+        FailedAttempt::Transient {
+            error: Error::Status(status, complaint),
+            pause,
+        }
     }
 
     fn receive(
@@ -397,31 +446,8 @@ fn redirect_target(response: &Response) -> Option<Url> {
         .ok()
 }
 
-fn successful(response: Response, had_login: bool) -> Result<Response, FailedAttempt> {
-    match response.status() {
-        StatusCode::OK => Ok(response),
-        status @ (StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) => {
-            Err(FailedAttempt::Final(Error::Refused { status, had_login }))
-        }
-        status if is_transient(status) => Err(transient(&response)),
-        status => Err(FailedAttempt::Final(Error::Status(status))),
-    }
-}
-
 fn is_transient(status: StatusCode) -> bool {
     status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS
-}
-
-fn transient(response: &Response) -> FailedAttempt {
-    let pause = response
-        .headers()
-        .get(RETRY_AFTER)
-        .and_then(|value| value.to_str().ok()?.parse().ok())
-        .map(Duration::from_secs);
-    FailedAttempt::Transient {
-        error: Error::Status(response.status()),
-        pause,
-    }
 }
 
 /// Whether the scheme of a URL is `https`.

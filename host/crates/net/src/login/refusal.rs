@@ -15,6 +15,8 @@ pub struct Refusal {
     /// The service's name for the error.
     pub code: Option<String>,
     message: Option<String>,
+    /// Google's buckets give the actual reason here, after a general message.
+    details: Option<String>,
     /// The bucket's region, according to S3.
     pub region: Option<String>,
 }
@@ -64,10 +66,18 @@ impl Refusal {
                     "/Message",
                 ])
             }),
+            details: element("Details"),
             region: header("x-amz-bucket-region")
                 .or_else(|| element("Region"))
                 .filter(|region| super::names::label("region", region).is_ok()),
         }
+    }
+
+    /// The service's own code and message, as far as it has sent them.
+    pub(crate) fn words(&self) -> impl Iterator<Item = &str> {
+        [&self.code, &self.message, &self.details]
+            .into_iter()
+            .filter_map(Option::as_deref)
     }
 
     /// Whether the same request may succeed later.
@@ -83,10 +93,7 @@ impl Refusal {
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "HTTP {}", self.status.as_u16())?;
-        [&self.code, &self.message]
-            .into_iter()
-            .flatten()
-            .try_for_each(|part| write!(f, ", {part}"))
+        self.words().try_for_each(|part| write!(f, ", {part}"))
     }
 }
 
@@ -130,6 +137,10 @@ mod tests {
             (
                 r#"{"__type": "UnauthorizedException", "message": "no"}"#,
                 "HTTP 400, UnauthorizedException, no",
+            ),
+            (
+                "<Error><Code>C</Code><Message>No.</Message><Details>Billing is off</Details>",
+                "HTTP 400, C, No., Billing is off",
             ),
             ("<html>secret", "HTTP 400"),
         ] {

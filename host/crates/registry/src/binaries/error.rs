@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 
 use pravo_diag::reason;
 use pravo_files::Environment;
+use pravo_net::download::exchange::StatusCode;
+use pravo_net::download::{Complaint, advice_for_busy_server};
 use semver::Version;
 
 use super::config::{TERRAFORM_LOCK, name_for_messages};
@@ -100,6 +102,19 @@ pub enum BinaryError {
     #[error(transparent)]
     #[doc(hidden)]
     Oci(Box<crate::oci::Error>),
+    #[error("cannot get {url}: {reason}")]
+    #[doc(hidden)]
+    Busy {
+        url: String,
+        status: StatusCode,
+        reason: String,
+    },
+    #[error("{refusal}{complaint}")]
+    #[doc(hidden)]
+    Explained {
+        refusal: Box<BinaryError>,
+        complaint: Complaint,
+    },
 }
 
 impl BinaryError {
@@ -110,6 +125,17 @@ impl BinaryError {
             doing,
             path: path.to_owned(),
             error,
+        }
+    }
+
+    /// Adds the server's own words to a refusal, if there are any.
+    pub(crate) fn explained_by(self, complaint: Complaint) -> Self {
+        if complaint.is_empty() {
+            return self;
+        }
+        Self::Explained {
+            refusal: Box::new(self),
+            complaint,
         }
     }
 
@@ -158,6 +184,8 @@ impl BinaryError {
                 )
             }
             Self::Oci(error) => error.help(),
+            Self::Busy { status, .. } => advice_for_busy_server(*status).to_owned(),
+            Self::Explained { refusal, .. } => refusal.help_in(environment),
             Self::HostBlock { .. } => "A registry receives your token and determines which code \
                                        runs, so pravo connects to it only over HTTPS."
                 .to_owned(),

@@ -1,7 +1,7 @@
 //! Why a registry could not be read or written.
 
 use pravo_net::download::exchange::{Reply, StatusCode};
-use pravo_net::download::{self, redacted};
+use pravo_net::download::{self, advice_for_busy_server, redacted};
 use serde::Deserialize;
 use url::Url;
 
@@ -43,6 +43,13 @@ pub enum Error {
     Login { host: String, reason: String },
     #[error("PRAVO_REGISTRY_TIMEOUT must be a positive number of seconds")]
     InvalidTimeout,
+    #[error("the request to {url} failed: {reason}")]
+    #[doc(hidden)]
+    Busy {
+        url: String,
+        status: StatusCode,
+        reason: String,
+    },
 }
 
 impl Error {
@@ -54,6 +61,7 @@ impl Error {
                  the time limit."
                     .to_owned()
             }
+            Self::Busy { status, .. } => advice_for_busy_server(*status).to_owned(),
             Self::NotTls { host } => format!(
                 "If you trust the network, add {host:?} to oci.plain_http in pravo's config.toml."
             ),
@@ -79,6 +87,14 @@ impl Error {
 
     /// Converts an error of the HTTP client for a request to `url`.
     pub(super) fn of_transfer(url: &Url, error: download::Error) -> Self {
+        if let Some(status) = error.busy_status() {
+            return Self::Busy {
+                url: redacted(url),
+                status,
+                reason: printable(&error.to_string()),
+            };
+        }
+
         match *error.underlying() {
             download::Error::NotTls if !matches!(error, download::Error::Redirected { .. }) => {
                 Self::NotTls {
@@ -89,9 +105,7 @@ impl Error {
                 what: format!("the answer of {}", redacted(url)),
                 limit,
             },
-            download::Error::Connection(_)
-            | download::Error::TimedOut(_)
-            | download::Error::Status(_) => Self::Unreachable {
+            download::Error::Connection(_) | download::Error::TimedOut(_) => Self::Unreachable {
                 url: redacted(url),
                 reason: printable(&error.to_string()),
             },
@@ -115,12 +129,12 @@ pub(super) fn successful<Body>(reply: Reply<Body>) -> Result<Body, Error> {
     reply.body.map_err(|body| Error::Status {
         url: redacted(&reply.url),
         status: reply.status,
-        detail: explanation(&body),
+        detail: explanation(reply.status, &body),
     })
 }
 
 /// The messages in the body of an unsuccessful response, as the end of a sentence.
-pub(super) fn explanation(body: &[u8]) -> String {
+pub(super) fn explanation(status: StatusCode, body: &[u8]) -> String {
     #[derive(Deserialize)]
     struct Complaints {
         errors: Vec<Complaint>,
@@ -139,5 +153,12 @@ pub(super) fn explanation(body: &[u8]) -> String {
                 printable(&comma_separated(errors.iter().map(|error| &error.message)))
             )
         })
-        .unwrap_or_default()
+        .unwrap_or_else(|| {
+            // With status 400, callers take an explanation as proof that a registry has answered,
+            // rather than a gateway in front of it.
+            if status == StatusCode::BAD_REQUEST {
+                return String::new();
+            }
+            download::Complaint::read(status, body).to_string()
+        })
 }

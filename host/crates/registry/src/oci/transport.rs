@@ -294,26 +294,18 @@ impl Repository<'_> {
         })
     }
 
-    /// The scopes to request a token for: what this client needs of the repository, and those of
-    /// `asked` that are about something else.
-    fn scopes(&self, asked: Vec<String>, refused: &Request) -> Vec<String> {
-        let resource = format!("repository:{}:", self.name.path());
-        let own = format!(
-            "{resource}{}",
-            if self.will_push || !refused.is_read() {
-                "pull,push"
-            } else {
-                "pull"
-            }
-        );
-        [own]
-            .into_iter()
-            .chain(
-                asked
-                    .into_iter()
-                    .filter(|scope| !scope.starts_with(&resource)),
-            )
-            .collect()
+    /// What this client needs of the repository, and whatever the registry asks for. A registry may
+    /// have actions of its own, such as Azure's `metadata_read` for listing tags.
+    fn scopes(&self, mut asked: Vec<String>, refused: &Request) -> Vec<String> {
+        let actions = if self.will_push || !refused.is_read() {
+            "pull,push"
+        } else {
+            "pull"
+        };
+        let own = format!("repository:{}:{actions}", self.name.path());
+        asked.retain(|scope| *scope != own);
+        asked.insert(0, own);
+        asked
     }
 
     /// Sends a request to a token service, and returns the token in its response.
@@ -344,7 +336,7 @@ impl Repository<'_> {
                 let has_login = self.token.is_some()
                     || matches!(self.client.logins.borrow().get(&self.name), Some(Some(_)));
                 let url = redacted(&reply.url);
-                let detail = explanation(body);
+                let detail = explanation(reply.status, body);
                 Err(Error::Unauthorized {
                     url,
                     host: host.to_owned(),

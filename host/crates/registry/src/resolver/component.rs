@@ -405,11 +405,15 @@ fn moved_tag(offer: &ComponentOffer, entry: &LockedComponent) -> Option<OciError
     })
 }
 
-/// The cause of an error, if it is that a registry did not answer. A registry whose certificate is
-/// not trusted has answered.
+/// The cause of an error, if it is that a registry did not answer or is too busy. A registry whose
+/// certificate is not trusted has answered.
 fn unreachable_registry(error: &Error) -> Option<&OciError> {
     let Error::Oci { error, .. } = error else {
         return None;
     };
-    matches!(**error, OciError::Registry(oci::Error::Unreachable { .. })).then_some(&**error)
+    matches!(
+        **error,
+        OciError::Registry(oci::Error::Unreachable { .. } | oci::Error::Busy { .. })
+    )
+    .then_some(&**error)
 }

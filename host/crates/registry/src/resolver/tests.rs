@@ -99,6 +99,7 @@ impl Source<BinaryOffer> for Shelf {
             payload: PackageFiles::Directory(directory),
             hashes: BTreeMap::new(),
             signer: None,
+            key_problem: None,
         }))
     }
 }

@@ -95,6 +95,17 @@ pub(crate) struct BinaryOffer {
     pub hashes: BTreeMap<Platform, Hashes>,
     /// The ID of the key that signed the hashes.
     pub signer: Option<String>,
+    /// Set if OpenTofu's registry cannot vouch for the hashes, so that a lock file has to.
+    pub key_problem: Option<KeyProblem>,
+}
+
+/// Why OpenTofu's registry cannot vouch for a package. Publishers register their keys there
+/// separately from their releases, and some forget to.
+pub(crate) enum KeyProblem {
+    /// The registry has no key for the provider.
+    Missing,
+    /// None of the registry's keys has signed the checksums at this URL.
+    Outdated { checksums_url: String },
 }
 
 /// Where the files of a binary's package are.

@@ -1,10 +1,11 @@
 //! Names without a host, between OpenTofu's registry and what was written for Terraform's. Both
 //! hosts are servers on the loopback interface.
 
+use pravo_registry::ContentHash;
 use pravo_registry::binary::Platform;
 use serde_json::json;
 
-use crate::network::{publish, trusting};
+use crate::network::{publish, sign, trusting};
 use crate::project::{EXECUTABLE, Project, fails, zip};
 use crate::server::{Server, ok, status};
 
@@ -106,6 +107,54 @@ fn opentofus_registry_must_sign_on_request() {
     fails(public.project.init(), variable);
     public.project.set(variable, "false");
     assert_eq!(public.project.installs(), "unsigned");
+}
+
+/// OpenTofu's registry with these signing keys, and a root in which Terraform has locked a package
+/// with these contents.
+fn locked_by_terraform(keys: &serde_json::Value, contents: &str) -> Public {
+    let public = Public::new();
+    publish(&public.opentofu, "genuine", &json!({"signing_keys": keys}));
+    let hash = ContentHash::of(&zip(EXECUTABLE, contents)).hex();
+    public.project.write(
+        "root/.terraform.lock.hcl",
+        format!(
+            "provider \"{TERRAFORM}/acme/thing\" {{\nversion = \"1.0.0\"\nhashes = [\"zh:{hash}\"]\n}}"
+        ),
+    );
+    public
+}
+
+#[test]
+fn a_locked_hash_decides_if_opentofus_key_is_missing_or_outdated() {
+    let outdated = json!({"gpg_public_keys": [{"ascii_armor": sign("").0}]});
+    for keys in [&json!(null), &outdated] {
+        let public = locked_by_terraform(keys, "genuine");
+        assert_eq!(public.project.installs(), "genuine");
+        // Only a registry without any key is believed about other platforms.
+        assert_eq!(
+            public.project.lock().text().contains("plan9"),
+            keys.is_null()
+        );
+
+        // A colleague needs nothing but pravo.lock.
+        std::fs::remove_file(public.project.path("root/.terraform.lock.hcl")).unwrap();
+        public.project.clear_caches();
+        assert_eq!(public.project.installs(), "genuine");
+
+        let public = locked_by_terraform(keys, "another package");
+        fails(public.project.init(), "matches none of the hashes");
+        assert_eq!(public.project.cached(), 0);
+    }
+
+    let mut public = locked_by_terraform(&outdated, "genuine");
+    public
+        .project
+        .set("OPENTOFU_ENFORCE_GPG_VALIDATION", "true");
+    fails(public.project.init(), "signature does not match");
+
+    let public = locked_by_terraform(&outdated, "genuine");
+    std::fs::remove_file(public.project.path("root/.terraform.lock.hcl")).unwrap();
+    fails(public.project.init(), "no lock file has a hash");
 }
 
 #[test]

@@ -22,7 +22,7 @@ const VERSIONS: &str = "/v1/acme/thing/versions";
 const ARCHIVE: &str = "/files/thing.zip";
 
 /// A new public key, and its signature of a text.
-fn sign(text: &str) -> (String, Vec<u8>) {
+pub fn sign(text: &str) -> (String, Vec<u8>) {
     let parameters = SecretKeyParamsBuilder::default()
         .key_type(KeyType::Ed25519Legacy)
         .can_sign(true)
@@ -211,6 +211,46 @@ fn a_wrong_description_ends_before_the_download() {
         publish(&server, "genuine", &changes);
         fails(project.init(), expected);
         assert_eq!(server.requests(ARCHIVE), []);
+    }
+}
+
+#[test]
+fn an_error_quotes_the_server() {
+    let bucket = "<Error><Code>AccessDenied</Code><Message>Expired</Message><Url>hunter2</Url>";
+    for (path, code, body, expected) in [
+        (
+            VERSIONS,
+            429,
+            "Slow down\nhunter2",
+            "429 Too Many Requests: Slow down",
+        ),
+        (
+            VERSIONS,
+            503,
+            r#"{"errors": ["Upgrading"]}"#,
+            "Unavailable: Upgrading",
+        ),
+        (
+            VERSIONS,
+            403,
+            r#"{"errors": [{"title": "No seat"}]}"#,
+            "without a token: No seat",
+        ),
+        (
+            ARCHIVE,
+            403,
+            bucket,
+            "without a login: AccessDenied, Expired",
+        ),
+        (ARCHIVE, 502, "<html>hunter2", "502 Bad Gateway"),
+    ] {
+        let (server, project) = registry();
+        server.set(path, Answer::Whole(code, String::new(), body.into()));
+        let error = fails(project.init(), expected);
+        assert!(
+            !error.contains("hunter2") && !error.contains("PROXY"),
+            "{error}"
+        );
     }
 }
 

@@ -122,6 +122,41 @@ fn pages_are_followed_but_not_for_ever_or_elsewhere() {
 }
 
 #[test]
+fn a_token_is_requested_for_the_scope_of_the_challenge() {
+    for (asked, expected) in [("metadata_read", 2), ("pull", 1)] {
+        let setup = Setup::new(Server::start());
+        let registry = &setup.registry;
+        let challenge = format!(
+            "WWW-Authenticate: Bearer realm=\"https://{}/token\",scope=\"repository:acme/thing:{asked}\"\r\n",
+            registry.host
+        );
+        registry.set("/token", ok(r#"{"token": "granted"}"#));
+        registry.set(TAGS, ok(r#"{"tags": ["a"]}"#));
+        registry.first(TAGS, Answer::Whole(401, challenge, Vec::new()));
+        assert_eq!(setup.repository().tags().unwrap(), ["a"]);
+
+        let line = &registry.request_lines()[1];
+        for action in ["pull", asked] {
+            let scope = format!("scope=repository%3Aacme%2Fthing%3A{action}");
+            assert!(line.contains(&scope), "{line}");
+        }
+        assert_eq!(line.matches("scope=").count(), expected, "{line}");
+    }
+}
+
+#[test]
+fn a_rate_limit_is_reported_in_the_registrys_words() {
+    let setup = Setup::new(Server::start());
+    let body = json!({"errors": [{"code": "TOOMANYREQUESTS", "message": "100 pulls a day"}]});
+    let answer = Answer::Whole(429, "Retry-After: 0\r\n".into(), body.to_string().into());
+    setup.registry.set(TAGS, answer);
+
+    let error = setup.repository().tags().unwrap_err();
+    assert!(error.help().starts_with("The server limits the rate"));
+    refuses::<()>(Err(error), "429 Too Many Requests: 100 pulls a day");
+}
+
+#[test]
 fn no_credential_follows_a_redirect_or_answers_another_host() {
     let setup = &Setup::new(Server::start());
     let Setup {

@@ -40,6 +40,8 @@ struct State {
     answers: HashMap<String, Vec<Answer>>,
     /// Paths with their bearer tokens or logins.
     requests: Vec<(String, Option<String>)>,
+    /// The first line of each request.
+    request_lines: Vec<String>,
 }
 
 pub struct Server {
@@ -111,6 +113,11 @@ impl Server {
             .insert(0, answer);
     }
 
+    /// The first line of each request, which has the query.
+    pub fn request_lines(&self) -> Vec<String> {
+        self.state.lock().unwrap().request_lines.clone()
+    }
+
     /// The token of each request whose path has a prefix.
     pub fn requests(&self, prefix: &str) -> Vec<Option<String>> {
         self.state
@@ -142,6 +149,7 @@ fn serve(mut stream: impl Read + Write, state: &Mutex<State>) -> io::Result<()> 
         .unwrap()
         .requests
         .push((path.to_owned(), token.map(str::to_owned)));
+    state.lock().unwrap().request_lines.push(head[0].clone());
     let answer = match state.lock().unwrap().answers.get_mut(path) {
         Some(answers) if answers.len() > 1 => answers.remove(0),
         Some(answers) => answers[0].clone(),

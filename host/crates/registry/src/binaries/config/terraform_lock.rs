@@ -183,6 +183,22 @@ impl TerraformLock {
             .as_ref()
     }
 
+    /// Like [`Self::hashes`], but also accepts an entry for the other public registry. Both
+    /// registries serve the publisher's own archives, unless OpenTofu builds and signs them.
+    pub(crate) fn hashes_of_publisher(
+        &self,
+        address: &ProviderAddress,
+        version: &Version,
+    ) -> Option<&Hashes> {
+        self.hashes(address, version).or_else(|| {
+            self.0
+                .iter()
+                .filter(|entry| entry.address.is_public() && entry.address.has_name_of(address))
+                .filter(|entry| entry.version == *version)
+                .find_map(|entry| entry.hashes.as_ref())
+        })
+    }
+
     /// A note for the user on whether an accepted package, whose hashes are `found`, matches this
     /// file. `None` if the file has no hashes for this version under any host.
     pub fn comparison(

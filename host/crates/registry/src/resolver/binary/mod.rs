@@ -24,7 +24,7 @@ use crate::binaries::{
     Binary, LockedBinary, PackageHash, Platform, ProviderAddress, TerraformSetup,
 };
 use crate::requirement::ParsedRequirement;
-use crate::source::{Archive, BinaryOffer, PackageFiles, ProviderSearch};
+use crate::source::{Archive, BinaryOffer, KeyProblem, PackageFiles, ProviderSearch};
 use crate::{Artifact, Entry, Error};
 
 /// From this size on, reading a package takes long enough for the user to wonder.
@@ -178,6 +178,12 @@ impl<'i> BinaryInstaller<'i> {
 
         notes.push(match (&offer.payload, &offer.signer) {
             (payload, Some(key)) => format!("from {payload}, signed by key {key}"),
+            (payload, None) if matches!(offer.key_problem, Some(KeyProblem::Outdated { .. })) => {
+                format!(
+                    "from {payload}, verified by its locked hash, because the registry's signing \
+                     keys do not match"
+                )
+            }
             (payload @ PackageFiles::Archive(Archive::Remote(_) | Archive::Oci { .. }), None) => {
                 format!("from {payload}, not signed")
             }

@@ -13,7 +13,8 @@ use crate::binaries::names::ProviderNames;
 use crate::binaries::store::{PackageStore, PlatformRelease, UnpackedPackage};
 use crate::binaries::{PackageHash, Platform, archive};
 use crate::error::comma_separated;
-use crate::source::{Archive, BinaryOffer, PackageFiles, ProviderSearch};
+use crate::source::terraform::UNKNOWN_KEY;
+use crate::source::{Archive, BinaryOffer, KeyProblem, PackageFiles, ProviderSearch};
 use crate::{ContentHash, Error};
 
 /// The package to fetch.
@@ -26,6 +27,18 @@ pub(super) struct PackageRequest<'r> {
     pub may_pin: bool,
     /// Terraform's lock file, if its hashes apply.
     pub inherited: Option<&'r TerraformLock>,
+}
+
+impl<'r> PackageRequest<'r> {
+    /// The hashes of Terraform's lock file that the offered package has to match.
+    fn inherited_hashes(&self, offer: &BinaryOffer) -> Option<&'r Hashes> {
+        let inherited = self.inherited?;
+        if offer.key_problem.is_some() {
+            inherited.hashes_of_publisher(&offer.address, self.version)
+        } else {
+            inherited.hashes(&offer.address, self.version)
+        }
+    }
 }
 
 pub(super) struct VerifiedPackage {
@@ -114,7 +127,7 @@ impl BinaryInstaller<'_> {
         } = *request;
         let mut failure = None;
         for offer in search.offers(version, platform) {
-            let offer = offer?;
+            let mut offer = offer?;
             let is_alias = offer.address != names.address;
             match self.verify(&offer, request) {
                 Err(BinaryError::Tampered { from, .. }) if is_alias => {
@@ -129,6 +142,14 @@ impl BinaryInstaller<'_> {
                 }
                 Err(error) => return Err(error.for_package(search.package)),
                 Ok((package, hashes)) => {
+                    // After a failed signature, the hashes for other platforms are only as good as
+                    // the lock file that confirms them.
+                    if let Some(KeyProblem::Outdated { .. }) = offer.key_problem {
+                        let confirmed = request.inherited_hashes(&offer);
+                        offer.hashes.retain(|_, published| {
+                            confirmed.is_some_and(|confirmed| published.is_subset(confirmed))
+                        });
+                    }
                     return Ok(VerifiedPackage {
                         offer,
                         package,
@@ -179,9 +200,17 @@ impl BinaryInstaller<'_> {
             .get(release.platform)
             .cloned()
             .unwrap_or_default();
-        let terraform = request
-            .inherited
-            .and_then(|inherited| inherited.hashes(release.address, release.version));
+        let terraform = request.inherited_hashes(offer);
+        if let Some(KeyProblem::Outdated { checksums_url }) = &offer.key_problem
+            && terraform.is_none()
+            && locked.is_empty()
+        {
+            return Err(BinaryError::Unverified {
+                from: checksums_url.clone(),
+                reason: format!("{UNKNOWN_KEY}, and no lock file has a hash for this version"),
+            });
+        }
+
         let expected = ExpectedHashes {
             store,
             from,

@@ -88,6 +88,7 @@ impl Source<BinaryOffer> for FilesystemMirror<'_> {
             payload,
             hashes: BTreeMap::new(),
             signer: None,
+            key_problem: None,
         }))
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use pravo_files::Environment;
 use pravo_net::download::exchange::{Method, Request, StatusCode};
-use pravo_net::download::{self, Client, has_login};
+use pravo_net::download::{self, Client, Complaint, has_login};
 pub use pravo_net::download::{is_https, redacted as shown, with_login_of};
 use serde::de::DeserializeOwned;
 use url::Url;
@@ -175,19 +175,21 @@ impl TerraformHttp {
                 },
                 header,
             }),
-            (Err(_), status) if reply.url.origin() != url.origin() => {
-                Err(download::Error::Redirected {
-                    origin: reply.url.origin().ascii_serialization(),
-                    cause: Box::new(download::Error::Status(status)),
+            (Err(body), status) => {
+                let complaint = Complaint::read(status, &body);
+                Err(match status {
+                    _ if reply.url.origin() != url.origin() => download::Error::Redirected {
+                        origin: reply.url.origin().ascii_serialization(),
+                        cause: Box::new(download::Error::Status(status, complaint)),
+                    },
+                    StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => download::Error::Refused {
+                        status,
+                        had_login: token.is_some(),
+                        complaint,
+                    },
+                    _ => download::Error::Status(status, complaint),
                 })
             }
-            (Err(_), status @ (StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN)) => {
-                Err(download::Error::Refused {
-                    status,
-                    had_login: token.is_some(),
-                })
-            }
-            (Err(_), status) => Err(download::Error::Status(status)),
         }
     }
 
@@ -216,8 +218,12 @@ impl TerraformHttp {
         let response = self
             .0
             .download(url, login.credential(), max_bytes, directory);
-        none_if_not_found(url, Some(login), response)?
-            .ok_or_else(|| failure(url, download::Error::Status(StatusCode::NOT_FOUND)))
+        none_if_not_found(url, Some(login), response)?.ok_or_else(|| {
+            failure(
+                url,
+                download::Error::Status(StatusCode::NOT_FOUND, Complaint::default()),
+            )
+        })
     }
 
     /// Like [`TerraformHttp::download`], with another size limit than that of a provider.
@@ -229,7 +235,11 @@ impl TerraformHttp {
                     url,
                     &format!("{error}, and a login is sent only over HTTPS"),
                 ),
-                download::Error::Refused { status, had_login } => {
+                download::Error::Refused {
+                    status,
+                    had_login,
+                    complaint,
+                } => {
                     let machine = url
                         .origin()
                         .ascii_serialization()
@@ -241,6 +251,7 @@ impl TerraformHttp {
                         status: status.as_u16(),
                         has_login: had_login,
                     }
+                    .explained_by(complaint)
                 }
                 error => failure(url, error),
             })
@@ -248,7 +259,7 @@ impl TerraformHttp {
 }
 
 fn has_status(error: &download::Error, status: StatusCode) -> bool {
-    matches!(error.underlying(), download::Error::Status(found) if *found == status)
+    matches!(error.underlying(), download::Error::Status(found, _) if *found == status)
 }
 
 /// Turns status 404 into `None`, and explains a refusal by a registry.
@@ -260,14 +271,18 @@ fn none_if_not_found<T>(
     match (response, login) {
         (Ok(value), _) => Ok(Some(value)),
         (Err(error), _) if has_status(&error, StatusCode::NOT_FOUND) => Ok(None),
-        (Err(download::Error::Refused { status, .. }), Some(Login { host, token })) => {
-            Err(BinaryError::Unauthorized {
-                url: shown(url),
-                host: host.to_owned(),
-                status: status.as_u16(),
-                has_token: token.is_some(),
-            })
+        (
+            Err(download::Error::Refused {
+                status, complaint, ..
+            }),
+            Some(Login { host, token }),
+        ) => Err(BinaryError::Unauthorized {
+            url: shown(url),
+            host: host.to_owned(),
+            status: status.as_u16(),
+            has_token: token.is_some(),
         }
+        .explained_by(complaint)),
         (Err(error), _) => Err(failure(url, error)),
     }
 }
@@ -303,6 +318,14 @@ fn join_if(base: &Url, reference: &str, is_allowed: impl Fn(&Url) -> bool) -> Re
 
 /// Converts an error of the HTTP client for a request to `url`.
 fn failure(url: &Url, error: download::Error) -> BinaryError {
+    if let Some(status) = error.busy_status() {
+        return BinaryError::Busy {
+            url: shown(url),
+            status,
+            reason: printable(&error.to_string()),
+        };
+    }
+
     match error {
         download::Error::File { doing, path, error } => BinaryError::System { doing, path, error },
         _ if matches!(error.underlying(), download::Error::TimedOut(_)) => {

@@ -8,6 +8,7 @@ mod registry;
 mod signature;
 
 pub(crate) use self::http::{Login, ModulePointer, TerraformHttp, join, shown};
+pub(crate) use self::signature::UNKNOWN_KEY;
 use crate::binaries::ProviderAddress;
 use crate::binaries::config::{CliConfig, InstallLocation};
 use crate::oci::Client;

@@ -119,6 +119,7 @@ impl Source<BinaryOffer> for NetworkMirror<'_> {
             payload: PackageFiles::Archive(Archive::Remote(url)),
             hashes,
             signer: None,
+            key_problem: None,
         }))
     }
 }

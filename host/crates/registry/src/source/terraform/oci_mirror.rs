@@ -103,6 +103,7 @@ impl Source<BinaryOffer> for OciMirror<'_> {
             payload,
             hashes,
             signer: None,
+            key_problem: None,
         }))
     }
 }

@@ -18,7 +18,9 @@ use crate::binaries::error::{BinaryError, Result, printable};
 use crate::binaries::locked::Hashes;
 use crate::binaries::{PackageHash, Platform, ProviderAddress, archive};
 use crate::error::comma_separated;
-use crate::source::{Archive, BinaryOffer, PackageFiles, Source, SourceError, VersionList};
+use crate::source::{
+    Archive, BinaryOffer, KeyProblem, PackageFiles, Source, SourceError, VersionList,
+};
 
 /// The maximum number of pages in a list of versions, and the limit of their total size.
 const MAX_PAGES: usize = 200;
@@ -30,6 +32,13 @@ pub(super) struct Registry<'s> {
     http: &'s TerraformHttp,
     /// The URL of `providers.v1`, once discovered.
     service: OnceCell<Url>,
+}
+
+/// Who has signed a release's checksums.
+enum Signer {
+    /// The registry's key with this ID.
+    Key(String),
+    Unknown(KeyProblem),
 }
 
 #[derive(Deserialize)]
@@ -132,15 +141,8 @@ impl<'s> Registry<'s> {
         )
     }
 
-    /// Verifies the signature of the checksums, and returns the ID of the key that made it. `None`
-    /// if OpenTofu's registry has no key for the provider. `base` is the URL that `download` came
-    /// from.
-    fn signer(
-        &self,
-        base: &Url,
-        download: &Download,
-        checksums: &Document,
-    ) -> Result<Option<String>> {
+    /// Verifies the signature of the checksums. `base` is the URL that `download` came from.
+    fn signer(&self, base: &Url, download: &Download, checksums: &Document) -> Result<Signer> {
         let keys = download
             .signing_keys
             .iter()
@@ -155,15 +157,24 @@ impl<'s> Registry<'s> {
                      OPENTOFU_ENFORCE_GPG_VALIDATION requires a signature",
                 ));
             }
-            return Ok(None);
+            return Ok(Signer::Unknown(KeyProblem::Missing));
         }
+
         let signature = self
             .http
             .require(&join_verified(base, &download.shasums_signature_url)?)?;
         let valid_at = self.config.refuses_expired_keys.then(SystemTime::now);
-        signature::verify(&checksums.body, &signature.body, &keys, valid_at)
-            .map(Some)
-            .map_err(|reason| unverified(&checksums.url, reason))
+        let may_be_outdated =
+            self.address.host == OPENTOFU_HOST && !self.config.requires_signatures;
+        match signature::verify(&checksums.body, &signature.body, &keys, valid_at) {
+            Ok(id) => Ok(Signer::Key(id)),
+            Err(signature::UNKNOWN_KEY) if may_be_outdated => {
+                Ok(Signer::Unknown(KeyProblem::Outdated {
+                    checksums_url: shown(&checksums.url),
+                }))
+            }
+            Err(reason) => Err(unverified(&checksums.url, reason)),
+        }
     }
 
     /// The hashes of a version's archives by platform.
@@ -272,7 +283,10 @@ impl Source<BinaryOffer> for Registry<'_> {
         let url = join_verified(&document.url, &download.download_url)?;
         let checksums_url = join_verified(&document.url, &download.shasums_url)?;
         let checksums = self.http.require(&checksums_url)?;
-        let signer = self.signer(&document.url, &download, &checksums)?;
+        let (signer, key_problem) = match self.signer(&document.url, &download, &checksums)? {
+            Signer::Key(id) => (Some(id), None),
+            Signer::Unknown(problem) => (None, Some(problem)),
+        };
         let signed = parse_checksums(&checksums.body);
         let hash = PackageHash::from_checksum(&download.shasum)
             .filter(|hash| signed.get(&download.filename) == Some(hash));
@@ -298,6 +312,7 @@ impl Source<BinaryOffer> for Registry<'_> {
             payload: PackageFiles::Archive(Archive::Remote(url)),
             hashes,
             signer,
+            key_problem,
         }))
     }
 }

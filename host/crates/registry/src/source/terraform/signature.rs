@@ -17,6 +17,8 @@ const MAX_TRIED: usize = 32;
 const UNSUPPORTED_CURVE: &str = "the registry's signing key is on a curve that pravo does not \
                                  support, such as Brainpool; install this provider from a mirror, \
                                  which `tofu providers mirror` creates";
+pub(crate) const UNKNOWN_KEY: &str =
+    "its signature does not match any of the registry's signing keys";
 const HAS_EXPIRED: &str = "its signature or the key that made it has expired, which \
                            OPENTOFU_ENFORCE_GPG_EXPIRATION forbids";
 
@@ -67,7 +69,7 @@ pub(super) fn verify(
     match signer(valid_at) {
         None if valid_at.is_some() && signer(None).is_some() => Err(HAS_EXPIRED),
         None if keys.iter().any(has_unsupported_curve) => Err(UNSUPPORTED_CURVE),
-        None => Err("its signature does not match any of the registry's signing keys"),
+        None => Err(UNKNOWN_KEY),
         Some(key) if !key.details.revocation_signatures.is_empty() => {
             Err("the key that signed it is revoked")
         }
