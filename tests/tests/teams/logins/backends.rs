@@ -223,6 +223,37 @@ fn a_store_that_refuses_true_conditions_is_refused_before_anything_is_created() 
 }
 
 #[test]
+fn an_upload_that_arrives_during_its_retry_is_not_taken_for_another_writer() {
+    let uploads = std::sync::Arc::new(Mutex::new(Vec::new()));
+    let seen = uploads.clone();
+    let team = project("use_lockfile = true", move |request| {
+        if !request.path.ends_with(KEY) {
+            return None;
+        }
+        let mut uploads = seen.lock().unwrap();
+        let is_upload = request.method == "PUT";
+        if is_upload {
+            uploads.push(request.body.clone());
+        }
+
+        // The first upload seems to fail, but takes effect just before the second one.
+        match uploads.len() {
+            1 if is_upload => Some(Answer::refusal(504, "GatewayTimeout", "")),
+            2 if is_upload => Some(Answer::refusal(412, "PreconditionFailed", "")),
+            2 => Some(Answer::new(200, uploads[0].clone()).with("ETag", "\"put\"")),
+            _ => None,
+        }
+    });
+
+    let variables = format!("{KEYS} | {LINKED} | PRAVO_SYNC_TFSTATE=true");
+    for line in ["init", APPLY] {
+        let ran = team.run(line, &variables).exits(0);
+        assert!(!ran.stderr.contains("without its lock"), "{}", ran.stderr);
+    }
+    assert!(uploads.lock().unwrap().len() >= 2);
+}
+
+#[test]
 fn an_apply_outlasts_an_outage_that_is_longer_than_its_timeout_and_its_lease() {
     let began = Mutex::new(None);
     let team = Team::new("", move |request| {

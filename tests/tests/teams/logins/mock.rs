@@ -45,7 +45,7 @@ pub struct Request {
     /// With the query.
     pub path: String,
     headers: BTreeMap<String, String>,
-    body: Vec<u8>,
+    pub body: Vec<u8>,
 }
 
 impl Request {

@@ -202,3 +202,38 @@ fn an_archived_entry_is_not_taken_for_a_missing_permission() {
         "{error}"
     );
 }
+
+#[test]
+fn a_denial_with_another_cause_gets_no_advice_about_permissions_for_objects() {
+    let key_denial = "User: arn:aws:iam::1:role/ci is not authorized to perform: kms:Decrypt";
+    let object_denial = "User: arn:aws:iam::1:role/kms is not authorized to perform this";
+    for (status, code, message, advice) in [
+        (403, "AccessDenied", key_denial, "key's policy"),
+        (
+            403,
+            "AccessDenied",
+            "Permission denied on Cloud KMS key.",
+            "key's policy",
+        ),
+        (403, "AuthorizationFailure", "Not authorized.", "firewall"),
+        (
+            403,
+            "AllAccessDisabled",
+            "All access is disabled.",
+            "Look up this error code",
+        ),
+        (
+            503,
+            "SlowDown",
+            "Reduce your request rate.",
+            "limits the rate",
+        ),
+        (403, "AccessDenied", object_denial, "credentials need s3:"),
+    ] {
+        let team = Team::new(STORE, move |_| Some(Answer::refusal(status, code, message)));
+        let error = team.error(KEYS);
+        let (said, help) = error.split_once("help:").expect(&error);
+        assert!(said.contains(message) && help.contains(advice), "{error}");
+        assert_eq!(help.contains("s3:"), message == object_denial, "{error}");
+    }
+}

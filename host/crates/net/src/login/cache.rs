@@ -12,6 +12,7 @@ use tracing::instrument::WithSubscriber as _;
 use tracing::subscriber::NoSubscriber;
 
 use super::LoginFailure;
+use super::progress::{PROGRESS, Progress};
 use crate::credential::stopwatch::Stopwatch;
 
 /// How long before their expiry credentials are renewed.
@@ -29,12 +30,27 @@ tokio::task_local! {
     static WAITING: Arc<Stopwatch>;
 }
 
-/// Awaits a request for at most `limit`, not counting the time that it waits for a [`provider`].
+/// Awaits a request for at most `limit`, not counting the time in which it waits for a [`provider`]
+/// or transfers a large body.
 pub async fn timeout<T>(limit: Duration, request: impl Future<Output = T>) -> Option<T> {
     let stopwatch = Arc::new(Stopwatch::default());
-    let timed = WAITING.scope(stopwatch.clone(), stopwatch.timeout(limit, request));
-    let overall = limit.saturating_add(LOGIN_TIME_LIMIT);
-    tokio::time::timeout(overall, timed).await.ok().flatten()
+    let progress = Arc::new(Progress::new());
+    let request = PROGRESS.scope(progress.clone(), request);
+    let mut request = std::pin::pin!(WAITING.scope(stopwatch.clone(), request));
+
+    let mut left = limit;
+    loop {
+        let timed = stopwatch.timeout(left, &mut request);
+        let overall = left.saturating_add(LOGIN_TIME_LIMIT);
+        if let Ok(Some(output)) = tokio::time::timeout(overall, timed).await {
+            return Some(output);
+        }
+
+        left = progress.take_earned();
+        if left.is_zero() {
+            return None;
+        }
+    }
 }
 
 /// A way to get credentials.

@@ -6,6 +6,7 @@ mod failure;
 pub mod names;
 pub mod network;
 pub mod process;
+mod progress;
 mod refusal;
 pub mod transport;
 pub mod variables;
@@ -20,6 +21,7 @@ pub use self::cache::{Issued, Login, provider, timeout};
 pub use self::client::LoginClient;
 pub(crate) use self::client::{LoginConnector, OAuthToken, TIME_LIMIT, run};
 pub use self::failure::LoginFailure;
+pub use self::progress::allow_time_for_upload;
 pub use self::refusal::Refusal;
 
 /// The largest key, credential, configuration file or response of a login service.

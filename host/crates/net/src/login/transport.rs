@@ -10,14 +10,17 @@ use std::sync::OnceLock;
 
 use async_trait::async_trait;
 use http::Method;
-use http::header::{LOCATION, RANGE};
+use http::header::{CONTENT_LENGTH, LOCATION, RANGE};
+use http_body_util::BodyExt as _;
 use object_store::client::{
-    HttpClient, HttpError, HttpErrorKind, HttpRequest, HttpRequestBody, HttpResponse, HttpService,
+    HttpError, HttpErrorKind, HttpRequest, HttpRequestBody, HttpResponse, HttpResponseBody,
+    HttpService,
 };
 use reqwest::redirect::{Action, Attempt, Policy};
 use url::Url;
 
 use super::network::Network;
+use super::progress::{Progress, SMALL_BODY};
 use super::{LoginFailure, root_cause};
 
 pub const UNKNOWN_AUTHORITY: &str = "Check the server's certificate. To trust your own \
@@ -47,7 +50,7 @@ pub fn failed(error: impl Error + Send + Sync + 'static) -> HttpError {
 #[derive(Debug)]
 pub struct Transport {
     network: Network,
-    client: OnceLock<Result<HttpClient, String>>,
+    client: OnceLock<Result<reqwest::Client, String>>,
 }
 
 impl Transport {
@@ -58,7 +61,7 @@ impl Transport {
         }
     }
 
-    fn client(&self) -> Result<&HttpClient, HttpError> {
+    fn client(&self) -> Result<&reqwest::Client, HttpError> {
         let build = || -> Result<_, Box<dyn Error>> {
             Ok(self
                 .network
@@ -66,11 +69,9 @@ impl Transport {
                 .redirect(Policy::custom(within_origin))
                 .build()?)
         };
-        let client = self.client.get_or_init(|| {
-            build()
-                .map(HttpClient::new)
-                .map_err(|error| root_cause(&*error))
-        });
+        let client = self
+            .client
+            .get_or_init(|| build().map_err(|error| root_cause(&*error)));
         let help = "Check the variables for proxies and certificates.";
         client.as_ref().map_err(|why| {
             failed(LoginFailure::permanent(
@@ -88,12 +89,12 @@ impl HttpService for Transport {
     async fn call(&self, mut request: HttpRequest) -> Result<HttpResponse, HttpError> {
         let client = self.client()?;
         if request.method() != Method::GET {
-            return client.execute(request).await;
+            return send_observed(client, request).await;
         }
         let range = request.headers().get(RANGE).cloned();
         for _ in 0..=MAX_REDIRECTS {
             let uri = request.uri().clone();
-            let response = client.execute(request).await?;
+            let response = send_observed(client, request).await?;
             let Some(target) = redirect_target(&uri, &response) else {
                 return Ok(response);
             };
@@ -106,6 +107,45 @@ impl HttpService for Transport {
         }
         Err(failed(TooManyRedirects))
     }
+}
+
+/// Sends one request. If its body or that of the response is large, the transfer counts as progress
+/// for the enclosing [`timeout`](super::timeout).
+async fn send_observed(
+    client: &reqwest::Client,
+    request: HttpRequest,
+) -> Result<HttpResponse, HttpError> {
+    let Some(progress) = Progress::current() else {
+        return HttpService::call(client, request).await;
+    };
+
+    let length = request.body().content_length();
+    if length > SMALL_BODY {
+        let (mut parts, body) = request.into_parts();
+        // A stream has no length of its own, and buckets do not accept chunked encoding.
+        parts.headers.insert(CONTENT_LENGTH, length.into());
+        let pieces = progress.upload(body.collect().await?.to_bytes());
+        let request = http::Request::from_parts(parts, reqwest::Body::wrap_stream(pieces));
+
+        let broken = |error: reqwest::Error| failed(error.without_url());
+        let request = reqwest::Request::try_from(request).map_err(broken)?;
+        let response = client.execute(request).await.map_err(broken)?;
+        let response = http::Response::<reqwest::Body>::from(response);
+        return Ok(response.map(|body| HttpResponseBody::new(body.map_err(broken))));
+    }
+
+    let response = HttpService::call(client, request).await?;
+    let announced = response.headers().get(CONTENT_LENGTH);
+    let announced = announced.and_then(|length| length.to_str().ok()?.parse::<usize>().ok());
+    if announced.is_none_or(|length| length <= SMALL_BODY) {
+        return Ok(response);
+    }
+    Ok(response.map(|body| {
+        HttpResponseBody::new(body.map_frame(move |frame| {
+            progress.received(frame.data_ref().map_or(0, |data| data.len()));
+            frame
+        }))
+    }))
 }
 
 fn within_origin(attempt: Attempt<'_>) -> Action {
@@ -268,6 +308,54 @@ mod tests {
             (store.secrets_seen(), other.secrets_seen()),
             (vec![true; 3], vec![])
         );
+    }
+
+    #[tokio::test]
+    async fn a_large_body_may_take_longer_than_the_time_limit() {
+        const PIECE: usize = 32 << 10;
+        const PIECES: usize = 30;
+        let limit = std::time::Duration::from_secs(2);
+
+        // The server takes three seconds to read an upload, and as long to send a download.
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("http://{}/state", listener.local_addr().unwrap());
+        std::thread::spawn(move || {
+            for stream in listener.incoming() {
+                let mut stream = BufReader::new(stream.unwrap());
+                let lines = (&mut stream).lines().map(Result::unwrap);
+                let head: Vec<_> = lines.take_while(|line| !line.is_empty()).collect();
+                let is_upload = head.contains(&format!("content-length: {}", PIECE * PIECES));
+                let ok = "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length:";
+                if !is_upload {
+                    write!(stream.get_mut(), "{ok} {}\r\n\r\n", PIECE * PIECES).unwrap();
+                }
+                let mut piece = vec![0; PIECE];
+                for _ in 0..PIECES {
+                    std::thread::sleep(limit / 20);
+                    if is_upload {
+                        stream.read_exact(&mut piece).unwrap();
+                    } else {
+                        stream.get_mut().write_all(&piece).unwrap();
+                    }
+                }
+                if is_upload {
+                    write!(stream.get_mut(), "{ok} 0\r\n\r\n").unwrap();
+                }
+            }
+        });
+
+        let transport = Transport::new(&Network::new("AWS_", &Environment::default()));
+        transport.client().unwrap();
+        for (method, sent, received) in [("PUT", PIECE * PIECES, 0), ("GET", 0, PIECE * PIECES)] {
+            let request = http::Request::builder().method(method).uri(&url);
+            let request = request.body(vec![0_u8; sent].into()).unwrap();
+            let transfer = async {
+                let response = transport.call(request).await.unwrap();
+                response.into_body().bytes().await.unwrap().len()
+            };
+            let outcome = crate::login::timeout(limit, transfer).await;
+            assert_eq!(outcome, Some(received), "{method}");
+        }
     }
 
     #[tokio::test]

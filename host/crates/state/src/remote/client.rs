@@ -287,8 +287,12 @@ impl<Store: ?Sized> StoreClient<Store> {
             let waited = begun.elapsed();
             let patience = locked(&self.patience).clone();
             let is_patient = patience.is_some_and(|patience| patience.keeps_trying(fault, waited));
+            // The first attempt at a large transfer can outlast the timeout, and still deserves a
+            // second one.
+            let has_time = waited < self.timeout
+                || (attempts == 1 && matches!(fault, StoreFault::Unavailable(_)));
             let may_retry = fault.is_transient()
-                && waited < self.timeout
+                && has_time
                 && (has_answered || attempts < ATTEMPTS_AT_FIRST_CONTACT);
             if !is_patient && !may_retry {
                 return result;

@@ -67,10 +67,11 @@ impl HttpService for Service {
             .await
             .map(|body| body.to_bytes())
             .unwrap_or_default();
-        match fault(&Refusal::new(parts.status, &parts.headers, &body)) {
+        let refusal = Refusal::new(parts.status, &parts.headers, &body);
+        match fault(&refusal) {
             Some(StoreFault::Denied(reason)) => Err(failed(StoreFault::Forbidden {
                 reason,
-                help: asked.advice(),
+                help: asked.advice_for(&refusal),
             })),
             Some(fault) => Err(failed(fault)),
             None => Ok(HttpResponse::from_parts(parts, body.into())),

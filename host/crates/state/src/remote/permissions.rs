@@ -1,7 +1,9 @@
-//! Names the permission that a denied request needs. No store says that reliably.
+//! Advice for a request that a bucket has denied. Unless the bucket gives another reason, the
+//! advice names the permission that the request needs, which no bucket says reliably.
 
 use http::{HeaderMap, Method, Uri};
 use percent_encoding::percent_decode_str;
+use pravo_net::login::Refusal;
 
 use crate::error::printable;
 
@@ -36,6 +38,29 @@ impl Request {
             uri: uri.clone(),
             cloud,
         }
+    }
+
+    /// Says what to do about a denial. More permissions for the bucket would not help against a
+    /// firewall, a disabled account or a key's policy, so those get other advice.
+    pub(super) fn advice_for(&self, refusal: &Refusal) -> String {
+        let advice = match refusal.code.as_deref() {
+            _ if names_encryption_key(refusal) => {
+                "The bucket's encryption key may not be used. Check the key's policy. On AWS, the \
+                 credentials need kms:Decrypt to read, and kms:GenerateDataKey to write."
+            }
+            None | Some("AccessDenied" | "Forbidden" | "InsufficientPermissions") => {
+                return self.advice();
+            }
+            Some("AuthorizationFailure") => {
+                "Azure usually gives this answer if the storage account's firewall does not admit \
+                 this machine. Check the account's network rules and private endpoints."
+            }
+            Some(_) => {
+                "Look up this error code in the service's documentation. The cause may be a \
+                 setting of the account or the bucket, rather than a missing permission."
+            }
+        };
+        advice.to_owned()
     }
 
     /// Says which permission to grant. The query is not shown, because it may hold a signature.
@@ -107,6 +132,17 @@ impl Request {
             Cloud::Azure => azure,
         }
     }
+}
+
+/// Whether a denial is about a KMS key. S3 and Google use the same code as for a missing
+/// permission, so only the message tells, by naming an action such as `kms:Decrypt` or Cloud KMS.
+fn names_encryption_key(refusal: &Refusal) -> bool {
+    let said = refusal.to_string();
+    let names_action = said
+        .split("kms:")
+        .skip(1)
+        .any(|rest| rest.starts_with(|c: char| c.is_ascii_uppercase()));
+    names_action || said.contains("Cloud KMS")
 }
 
 #[cfg(test)]

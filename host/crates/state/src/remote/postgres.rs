@@ -250,6 +250,7 @@ impl ObjectStorage for Postgres {
             )
         };
 
+        pravo_net::login::allow_time_for_upload(bytes.len());
         let rows = match expected {
             None => {
                 self.query(

@@ -17,6 +17,9 @@ pub(super) fn fault(refusal: &Refusal) -> Option<StoreFault> {
     let is_about_checksums = ["checksum", "md5", "object lock"]
         .iter()
         .any(|word| said.to_lowercase().contains(word));
+    let is_rate_limit = refusal.status.as_u16() == 429
+        || matches!(code, "SlowDown" | "ServerBusy")
+        || code.contains("Throttling");
 
     // The first arm that matches wins, so specific codes come before the rules for a status.
     Some(match (refusal.status.as_u16(), code) {
@@ -78,7 +81,12 @@ pub(super) fn fault(refusal: &Refusal) -> Option<StoreFault> {
         (501, _) => StoreFault::Refused(format!(
             "the backend lacks a feature that pravo needs, probably conditional writes ({said})"
         )),
-        _ if refusal.is_transient() || code.contains("Throttling") => StoreFault::Unavailable(said),
+        _ if is_rate_limit => StoreFault::Explained {
+            reason: said,
+            help: "The backend limits the rate of requests. Try again later.".to_owned(),
+            is_transient: true,
+        },
+        _ if refusal.is_transient() => StoreFault::Unavailable(said),
         _ => StoreFault::misconfigured(said, "Check $settings.state."),
     })
 }

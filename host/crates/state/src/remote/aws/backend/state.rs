@@ -116,12 +116,19 @@ impl S3 {
         }
 
         if written.is_none() {
-            let found = Download::of(stored).await?;
+            let mut found = Download::of(stored).await?;
+            if found.bytes != next && found.bytes == previous {
+                written = self
+                    .upload(stored, found.version.clone(), previous, next)
+                    .await?;
+                if written.is_none() {
+                    // An upload that timed out may have arrived since the download.
+                    found = Download::of(stored).await?;
+                }
+            }
             if found.bytes == next {
                 // An earlier attempt has succeeded, and only its response was lost.
                 written = found.version;
-            } else if found.bytes == previous {
-                written = self.upload(stored, found.version, previous, next).await?;
             }
         }
         if written.is_none() {

@@ -143,6 +143,7 @@ impl BackendUpdater for Pg {
         let Session { client, has_row } = connected(&mut lock)?;
         let table = &self.table;
         let previous = previous.unwrap_or_default();
+        pravo_net::login::allow_time_for_upload(text.len() + previous.len());
         let statement = if *has_row {
             format!(
                 "UPDATE {table} SET data = $2 WHERE name = $1 AND coalesce(data, '') IN ($2, $3) \
