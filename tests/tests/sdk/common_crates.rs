@@ -144,7 +144,7 @@ fn a_scenario_gets_advice_about_needs(source: &Sandbox) {
         ("random", r#""random": true in the provider's needs"#),
         (
             "request",
-            r#""net": ["api.invalid:443"] in the provider's needs"#,
+            r#""net": ["api.invalid"] in the provider's needs"#,
         ),
     ] {
         let fields = format!(r#"url: "https://api.invalid", action: "{action}""#);

@@ -100,7 +100,7 @@ mod tests {
         assert_eq!(
             rewritten(&Denial::NotGranted("api.example:443".parse().unwrap()).to_string()),
             "api.example:443 is not allowed for this provider; allow it with \
-             \"net\": [\"api.example:443\"] in the provider's needs"
+             \"net\": [\"api.example\"] in the provider's needs"
         );
         assert_eq!(
             rewritten(&format!(
