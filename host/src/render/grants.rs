@@ -158,7 +158,8 @@ fn gaps(proposal: &Proposal) -> String {
         .flat_map(|host| host.terms().requests.iter().flatten())
         .any(|rule| rule.to_string().to_ascii_lowercase().contains("%2f"))
         .then(|| {
-            "A rule with %2F matches only that name. To allow any name there, write {*}, since * does not match %2F."
+            "A rule with %2F matches only that name. To allow any name there, write {*}, since * does \
+             not match %2F."
                 .to_owned()
         });
     let added = proposal

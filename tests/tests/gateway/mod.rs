@@ -3,6 +3,8 @@
 mod approvals;
 #[cfg(target_os = "linux")]
 mod aws;
+#[cfg(target_os = "linux")]
+mod before_approval;
 mod descriptions;
 #[cfg(target_os = "linux")]
 mod files;

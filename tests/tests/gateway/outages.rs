@@ -134,3 +134,31 @@ fn a_host_that_does_not_exist_fails_by_name() {
         .exits(1)
         .says(&["lookup sts.nowhere.test", "no such host"]);
 }
+
+#[test]
+fn a_refused_check_of_the_account_is_not_blamed_on_the_provider() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let host = listener.local_addr().unwrap();
+    let settings = format!(
+        r#"skip_credentials_validation: true, skip_requesting_account_id: true
+        $allow: net: [{{host: "{host}", private: true, requests: ["logs:CreateLogGroup"]}}]"#
+    );
+    let Some(root) = root(&format!("http://{host}"), &settings) else {
+        return;
+    };
+    root.edit(
+        "$aws.#Data.aws_caller_identity",
+        r#"$aws.#Resource.aws_cloudwatch_log_group & {name: "web"}"#,
+    );
+    root.edit("me.account_id", "me.name");
+
+    let plan = root.pravo("plan").exits(0).says(&[
+        "pravo asked the provider hashicorp/aws for its account",
+        "sts:GetCallerIdentity",
+    ]);
+    assert!(
+        !plan.stderr.contains("hashicorp/aws tried"),
+        "{}",
+        plan.stderr
+    );
+}

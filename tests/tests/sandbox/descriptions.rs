@@ -3,9 +3,9 @@
 //! [`Reader`] knows nothing but the text of the question. For generated permissions, its
 //! predictions are compared with what the provider then achieves.
 
-use std::io::Write as _;
 use std::path::Path;
-use std::process::Stdio;
+
+use pravo_tests::support::terminal::Terminal;
 
 use super::*;
 
@@ -324,40 +324,48 @@ fn one_question_covers_permissions_hosts_from_settings_and_named_files() {
         page: $http.#Data.http & {url: "https://pages.invalid/a"}"#,
     );
     let answer = |text: &str| {
-        let mut command = probe.command("init");
-        command
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped());
-        let mut child = command.spawn().unwrap();
-        child
-            .stdin
-            .take()
-            .unwrap()
-            .write_all(text.as_bytes())
-            .unwrap();
-        Ran::from(child.wait_with_output().unwrap())
+        let mut terminal = Terminal::start(&probe.command("init"));
+        // The end of the input declines any further question.
+        terminal.press(&format!("{text}\n\u{4}"));
+        terminal.finish()
     };
 
     // The providers that were installed to foresee the question cannot be used after a refusal.
-    answer("no\n").exits(1);
+    answer("no").exits(1);
     assert_eq!(probe.read("pravo.lock"), None);
     assert_eq!(probe.read(".pravo/unapproved.lock"), None);
     probe.run("plan").exits(1);
 
-    let asked = answer("yes\n").exits(0).says(&[
+    let asked = answer("yes").exits(0).prints(&[
         "may read the environment variable DEPLOY_KEY",
         &format!("may send any request to {}", probe.service.host),
         "may send any request to pages.invalid",
     ]);
     assert_eq!(
-        asked.stderr.matches(QUESTION).count(),
+        asked.stdout.matches(QUESTION).count(),
         1,
         "{}",
-        asked.stderr
+        asked.stdout
     );
     probe.run("init --check").exits(0);
     assert!(probe.service.take().is_empty());
+}
+
+#[test]
+fn a_provider_that_lacks_a_required_signature_is_not_started_for_the_question() {
+    let probe = Probe::new("");
+    let mut command = probe.command("init");
+    command.env("PRAVO_REQUIRE_SIGNATURES", "true");
+    let mut terminal = Terminal::start(&command);
+    terminal.press("yes\n");
+    let refused = terminal
+        .finish()
+        .exits(1)
+        .prints(&["signatures are required"]);
+
+    // A provider that had been started would have left its schema in the cache.
+    assert!(!refused.stdout.contains(QUESTION), "{}", refused.stdout);
+    assert!(!probe.path().join(".pravo").exists());
 }
 
 #[test]

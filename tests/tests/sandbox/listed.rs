@@ -57,3 +57,18 @@ fn a_proposed_list_is_enough_for_other_objects() {
     second.run(INIT).exits(0);
     second.run(APPLY).exits(0);
 }
+
+#[test]
+fn a_proposal_says_which_wildcard_matches_an_encoded_slash() {
+    let probe = Probe::new(r#"a: LOOK & {strict: true, steps: ["GET URL/vhosts/%2F"]}"#);
+    list(&probe, r#""GET /vhosts/%2F""#);
+    probe.run(INIT).exits(0);
+    probe
+        .run("grants --requests")
+        .exits(0)
+        .prints(&["To allow any name there, write {*}"]);
+
+    list(&probe, r#""GET /vhosts/{*}""#);
+    probe.run(INIT).exits(0);
+    probe.run("plan").exits(0);
+}

@@ -21,8 +21,11 @@ use crate::{Loader, Reporter};
 const MAX_BACKUP_BYTES: u64 = 4 << 20;
 
 /// The lines for the inputs and connections of providers that are not installed yet. There are none
-/// if this machine cannot start the providers without permissions, or if anything fails. The later
-/// steps report such a failure.
+/// for a pull request, if this machine cannot isolate the providers completely, or if anything
+/// fails. The later steps report such a failure.
+///
+/// This runs code that nobody has approved, so call it only if a person is about to be asked. An
+/// [`Installation`] has only packages that have passed the checks of their hashes and signatures.
 pub async fn before_installing(loader: &Loader, installation: &Installation) -> Vec<String> {
     let resolution = &installation.approved;
     // The receipt of a development override would contain the approvals.
