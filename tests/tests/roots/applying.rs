@@ -8,7 +8,7 @@ use pravo_state::RedbStore;
 use pravo_tests::support::sandbox::{Ran, Sandbox};
 use pravo_tests::support::signal;
 
-use super::{APPLY, SHOP, addresses, edit, final_statuses, three_roots, write_cue};
+use super::{APPLY, SHOP, addresses, change_input, edit, final_statuses, three_roots, write_cue};
 
 const DESTROY: &str = "destroy ./... --auto-approve";
 const QUESTION: &str = "Only 'yes' will be accepted";
@@ -71,8 +71,8 @@ fn lock(repository: &Sandbox, root: &str) -> Box<dyn StateWriter> {
 fn changed_roots() -> Sandbox {
     let repository = three_roots();
     repository.pravo(APPLY).exits(0);
-    edit(&repository, "network/main.cue", "one", "two");
-    edit(&repository, "dns/main.cue", "one", "two");
+    change_input(&repository, "network/main.cue");
+    change_input(&repository, "dns/main.cue");
     repository
 }
 
@@ -104,7 +104,7 @@ fn a_root_that_could_not_be_planned_needs_its_own_answer() {
     stopped.exits(1).prints(&["2 applied, 1 not applied"]);
     assert_eq!(addresses(&repository, "shop"), "");
 
-    edit(&repository, "network/main.cue", "one", "two");
+    change_input(&repository, "network/main.cue");
     let asked = Running::start(&repository, "apply ./...").finish("yes\nyes\n");
     asked.exits(0).says(&["these actions in shop?"]);
     assert_eq!(addresses(&repository, "shop"), "servers.two\n");

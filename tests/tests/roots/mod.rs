@@ -20,14 +20,17 @@ $core: terraform.#Provider
 
 const NETWORK: &str = r#"
 subnet: #Data & {input: "one", triggers_replace: "one"}
-$publish: {subnet: subnet.output, zone: "a"}
+$publish: {"subnet": subnet.output, zone: "a"}
 "#;
 
 const SHOP: &str = "server: #Data & {triggers_replace: $roots.network.subnet}";
 
 /// Writes a root in CUE that reads the given roots.
 fn write_cue(repository: &Sandbox, root: &str, publishers: &[&str], code: &str) {
-    let text = format!("{CUE_HEAD}{}{code}\n", settings_for(publishers));
+    let text = format!(
+        "{CUE_HEAD}$roots: {{...}}\n{}{code}\n",
+        settings_for(publishers)
+    );
     repository.write(&format!("{root}/main.cue"), text);
 }
 
@@ -62,6 +65,11 @@ fn edit(repository: &Sandbox, file: &str, from: &str, to: &str) {
     let text = repository.read(file).expect("the file exists");
     assert!(text.contains(from), "no {from:?} in {text}");
     repository.write(file, text.replace(from, to));
+}
+
+/// Replaces the string `"one"` in a file.
+fn change_input(repository: &Sandbox, file: &str) {
+    edit(repository, file, r#""one""#, r#""two""#);
 }
 
 fn addresses(repository: &Sandbox, root: &str) -> String {

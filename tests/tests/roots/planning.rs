@@ -4,8 +4,8 @@ use pravo_tests::support::sandbox::Sandbox;
 use serde_json::json;
 
 use super::{
-    APPLY, NETWORK, addresses, edit, final_statuses, json_lines, remote_state, three_roots,
-    write_cue,
+    APPLY, NETWORK, addresses, change_input, edit, final_statuses, json_lines, remote_state,
+    three_roots, write_cue,
 };
 
 const TF_NETWORK: &str = r#"
@@ -37,7 +37,7 @@ fn a_replacement_reaches_the_dependent_and_nothing_is_written() {
 
     repository.pravo(APPLY).exits(0);
     repository.pravo("plan ./... --detailed-exitcode").exits(0);
-    edit(&repository, "network/main.cue", "one", "two");
+    change_input(&repository, "network/main.cue");
     let plan = repository.pravo("plan ./... --summary").exits(0);
     insta::assert_snapshot!(plan.stdout);
 
@@ -76,7 +76,7 @@ fn projects_are_linked_by_the_state_that_they_name() {
         pravo("plan ./... --detailed-exitcode").exits(0);
         pravo("drift ./...").exits(0);
 
-        edit(&repository, "network/main.tf", "one", "two");
+        change_input(&repository, "network/main.tf");
         for options in ["", "-refresh=false"] {
             let plan = pravo(&format!("plan ./... {options}")).exits(0);
             let plan = plan.prints(&["Plan: 1 to add, 1 to change, 1 to destroy. Roots: 2 with"]);

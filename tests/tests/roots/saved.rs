@@ -4,7 +4,7 @@ use pravo_model::state::StateStore as _;
 use pravo_state::RedbStore;
 use pravo_tests::support::sandbox::{Sandbox, repository as checkout};
 
-use super::{APPLY, addresses, edit, final_statuses, three_roots, write_cue};
+use super::{APPLY, addresses, change_input, edit, final_statuses, three_roots, write_cue};
 
 const SAVE: &str = "plan ./... --out all.plan";
 const APPLY_SAVED: &str = "apply all.plan";
@@ -42,7 +42,7 @@ fn it_never_goes_beyond_what_it_has_shown() {
     let code = "for name in [$roots.network.subnet] {servers: (name): #Data}";
     write_cue(&repository, "shop", &["network"], code);
     repository.pravo(SAVE).exits(0);
-    edit(&repository, "dns/main.cue", "one", "two");
+    change_input(&repository, "dns/main.cue");
 
     assert_eq!(
         final_statuses(&repository, "apply all.plan --auto-approve", 1),
