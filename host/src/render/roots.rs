@@ -56,6 +56,15 @@ impl TableRow {
         Self { counts, ..self }
     }
 
+    fn failed(name: &str, counts: Summary) -> Self {
+        let row = Self::problem(name, "failed");
+        if counts == Summary::default() {
+            row
+        } else {
+            row.with_counts(counts)
+        }
+    }
+
     fn of_review(root: &RootReview) -> Self {
         let name = &root.name;
         let others = some_of(&root.waits_for, MOST_NAMED);
@@ -67,10 +76,7 @@ impl TableRow {
             RootStatus::Postponed => {
                 Self::problem(name, &format!("cannot be planned yet, waits for {others}"))
             }
-            RootStatus::Failed if root.summary == Summary::default() => {
-                Self::problem(name, "failed")
-            }
-            RootStatus::Failed => Self::problem(name, "failed").with_counts(root.summary),
+            RootStatus::Failed => Self::failed(name, root.summary),
             RootStatus::Skipped => Self::problem(name, &skipped(&root.waits_for)),
         }
     }
@@ -80,7 +86,7 @@ impl TableRow {
         match root.outcome {
             RootOutcome::Applied => Self::remark(name, "applied").with_counts(root.summary),
             RootOutcome::Unchanged => Self::remark(name, "no changes"),
-            RootOutcome::Failed => Self::problem(name, "failed").with_counts(root.summary),
+            RootOutcome::Failed => Self::failed(name, root.summary),
             RootOutcome::NotApproved => {
                 Self::problem(name, "not applied, because its changes were not reviewed")
             }

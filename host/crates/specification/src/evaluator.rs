@@ -367,10 +367,16 @@ impl RootEvaluator {
     pub(crate) fn describe_question(&self, question: QuestionId) -> String {
         match self.session.question(question) {
             Some(Question::Attribute { owner, path, .. }) => {
+                let path = path_from_cue(&self.session, &path);
+                // The path of another root's unknown output is complete, and its owner is pravo's.
+                if pravo_model::Path::attribute("$roots").contains(&path) {
+                    return path.to_string();
+                }
+
                 let owner = self
                     .address(owner)
                     .map_or_else(|| self.session.path(owner), |address| address.to_string());
-                qualified(owner, &path_from_cue(&self.session, &path))
+                qualified(owner, &path)
             }
             Some(Question::Call { template, .. }) => {
                 format!("{}.result", self.session.path(template))
