@@ -21,7 +21,7 @@ on:
 
 env:
   ROOT: infra
-  PRAVO_TAG_STAGE: prod
+  PRAVO_STAGE: prod
   AWS_REGION: eu-west-1
 
 concurrency:

@@ -29,6 +29,7 @@ use crate::commands::plan::Plan;
 use crate::commands::provider::Provider;
 use crate::commands::query::Query;
 use crate::commands::show::Show;
+use crate::commands::stages::Stages;
 use crate::commands::state::State;
 use crate::commands::test::Test;
 use crate::commands::validate::Validate;
@@ -69,6 +70,10 @@ pub(crate) struct Global {
         conflicts_with = "directory"
     )]
     pub(crate) chdir: Option<PathBuf>,
+    /// The stage to use, or in .tf files the workspace; the environment variable PRAVO_STAGE also
+    /// chooses it
+    #[arg(long, value_name = "STAGE", global = true)]
+    pub(crate) stage: Option<String>,
     /// What to log to stderr, such as `debug` or `pravo_engine=trace`
     #[arg(
         long,
@@ -156,6 +161,8 @@ pub(crate) enum Command {
     Graph(WithVariables<Graph>),
     /// Explain why a change is planned
     Why(WithVariables<Why>),
+    /// List the stages with their last apply
+    Stages(WithVariables<Stages>),
     /// Read and change the state
     State(WithVariables<State>),
     /// Inspect and develop providers
@@ -230,6 +237,7 @@ impl Command {
             Self::Lsp(command) => command.variables(),
             Self::Graph(command) => command.variables(),
             Self::Why(command) => command.variables(),
+            Self::Stages(command) => command.variables(),
             Self::State(command) => command.variables(),
             Self::Eval(_)
             | Self::Fmt(_)

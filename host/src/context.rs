@@ -5,7 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use pravo_state::Logins;
-use pravo_workspace::{Environment, Interrupt, Loader, Trust, VariableOption, Workspace};
+use pravo_workspace::{
+    Environment, Interrupt, Loader, StageOption, Trust, VariableOption, Workspace,
+};
 
 use crate::evaluation::Evaluation;
 use crate::exit::Failure;
@@ -26,13 +28,14 @@ pub(crate) struct Startup {
     pub(crate) is_opentofu: bool,
     pub(crate) variables: Vec<VariableOption>,
     pub(crate) logins: Logins,
+    pub(crate) stage: StageOption,
 }
 
 /// The context of a command that works on a root.
 pub(crate) struct CommandContext {
     pub(crate) terminal: Arc<Terminal>,
     pub(crate) interrupt: Interrupt,
-    /// The loader for the root, without any tags.
+    /// The loader for the root and its stage, without any tags.
     pub(crate) base: Loader,
     variables: Vec<VariableOption>,
     /// Whether `base` already has its share of the command line, as one of several roots.
@@ -64,6 +67,7 @@ impl Startup {
         .with_parallelism(self.parallelism)
         .in_place_of_opentofu(self.is_opentofu)
         .with_logins(self.logins.clone())
+        .with_stage_option(self.stage.clone())
         .with_terraform_addresses(self.terminal.wording.addresses)
         .with_chdir(|directory| std::env::set_current_dir(directory));
         if let Some(timeout) = self.lock_timeout {
@@ -102,6 +106,7 @@ impl CommandContext {
         }
         let mut parameters = evaluation.parameters();
         parameters.variables.clone_from(&self.variables);
+        parameters.stage.clone_from(&self.base.parameters().stage);
         self.base.clone().with_parameters(parameters)
     }
 

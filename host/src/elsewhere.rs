@@ -4,8 +4,8 @@ use clap::Error;
 use clap::error::{ContextKind, ContextValue};
 
 const WORKSPACES: &str = "\
-in a Terraform project, -t workspace=NAME or TF_WORKSPACE selects a workspace, and the first apply creates its state, such as pravo.state@NAME
-        in CUE, a variable chooses the state: $settings: state: redb: path: \"\\(env).state\"";
+pravo stages lists the stages, which in .tf files are the workspaces, and --stage NAME chooses one
+        in CUE, list them: $settings: stages: [\"dev\", \"prod\"]";
 
 /// Returns advice if the unknown command or option is one from another tool.
 pub fn advice(error: &Error) -> Option<&'static str> {

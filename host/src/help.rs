@@ -50,7 +50,7 @@ const COMMANDS: &Groups = &[
     ),
     (
         "Inspection commands",
-        &["show", "why", "drift", "graph", "console"],
+        &["stages", "show", "why", "drift", "graph", "console"],
     ),
     (
         "Import and recovery commands",

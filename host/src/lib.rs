@@ -42,7 +42,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use clap::FromArgMatches as _;
-use pravo_workspace::{Environment, Interrupt};
+use pravo_workspace::{Environment, Interrupt, StageOption};
 use rustix::process::{Resource, getrlimit, setrlimit};
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -174,6 +174,12 @@ fn run(
         is_opentofu: false,
         variables: cli.command.variables()?,
         logins: Default::default(),
+        stage: cli
+            .global
+            .stage
+            .clone()
+            .map(StageOption::Given)
+            .unwrap_or_default(),
     };
 
     let runtime = tokio::runtime::Builder::new_multi_thread()

@@ -125,10 +125,10 @@ fn a_new_project_ignores_all_that_its_stages_write() {
     root.pravo("init").exits(0);
     git(&root, "add -A");
     let status = git(&root, "status --short");
-    for command in [APPLY, "plan -t production --out a.plan", "apply a.plan"] {
+    for command in [APPLY, "plan --stage prod --out a.plan", "apply a.plan"] {
         root.pravo(command).exits(0);
     }
-    for stage in ["staging", "production"] {
+    for stage in ["dev", "prod"] {
         assert!(root.read(&format!("out/{stage}/password")).is_some());
     }
     assert_eq!(git(&root, "status --short"), status);

@@ -3,16 +3,19 @@ package worker
 
 import "pravo.dev/providers/hashicorp/aws"
 
-// Choose a stage with -t production.
-stage: *"staging" | "production" @tag(stage,short=staging|production)
+// Each stage has its own state. Choose one with --stage prod.
+$settings: {stages: ["dev", "prod"], default_stage: "dev"}
+
+// pravo sets this field to the current stage.
+stage: string @tag(stage)
 
 // Deploy another version with -t image=…
 image: *"public.ecr.aws/docker/library/busybox:1.37" | string @tag(image)
 
 // Everything that differs between the stages.
 _stages: {
-	staging: {network: "10.10", zones: ["a"], workers: 1, log_days: 7}
-	production: {network: "10.20", zones: ["a", "b"], workers: 3, log_days: 90}
+	dev: {network: "10.10", zones: ["a"], workers: 1, log_days: 7}
+	prod: {network: "10.20", zones: ["a", "b"], workers: 3, log_days: 90}
 }
 _stage: _stages[stage]
 
@@ -25,11 +28,7 @@ $aws: aws.#Provider & {
 	default_tags: tags: {service: "worker", environment: stage}
 }
 
-$settings: {
-	// Each stage has its own state. A team would keep it in a bucket.
-	state: redb: path: "\(stage).state"
-	policies: ["policy"]
-}
+$settings: policies: ["policy"]
 
 // An apply on a terminal shows these values, and other roots can read them.
 $publish: {queue: jobs.queue.url, bucket: results.store.bucket}

@@ -5,8 +5,8 @@ import "encoding/json"
 results: {
 	store: $aws.#Resource.aws_s3_bucket & {
 		bucket:        "\(_name)-results"
-		force_destroy: stage != "production"
-		$lifecycle: prevent_destroy: stage == "production"
+		force_destroy: stage != "prod"
+		$lifecycle: prevent_destroy: stage == "prod"
 	}
 
 	private: $aws.#Resource.aws_s3_bucket_public_access_block & {

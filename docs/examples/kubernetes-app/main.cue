@@ -11,17 +11,17 @@ import (
 // The cluster of KUBECONFIG's current context.
 $k8s: k8s.#Provider
 
-// Choose a stage with -t production.
-stage: *"staging" | "production" @tag(stage,short=staging|production)
+// Each stage has its own state. Choose one with --stage prod.
+$settings: {stages: ["dev", "prod"], default_stage: "dev"}
+
+// pravo sets this field to the current stage.
+stage: string @tag(stage)
 
 // Everything that differs between the stages.
 _stages: {
-	staging: replicas:    1
-	production: replicas: 3
+	dev: replicas:  1
+	prod: replicas: 3
 }
-
-// Each stage has its own state. A team would keep it in a bucket.
-$settings: state: redb: path: "\(stage).state"
 
 // Set these with -t, as in -t replicas=3.
 _image:    *"nginxinc/nginx-unprivileged:1.27" | string @tag(image)

@@ -8,18 +8,18 @@ import (
 	"pravo.dev/providers/hashicorp/random"
 )
 
-// Choose a stage with -t production.
-stage: *"staging" | "production" @tag(stage,short=staging|production)
+// Each stage has its own state. Choose one with --stage prod.
+$settings: {stages: ["dev", "prod"], default_stage: "dev"}
+
+// pravo sets this field to the current stage.
+stage: string @tag(stage)
 
 // Everything that differs between the stages.
 _stages: {
-	staging: {workers: 1, log_level: "debug"}
-	production: {workers: 3, log_level: "warning"}
+	dev: {workers: 1, log_level: "debug"}
+	prod: {workers: 3, log_level: "warning"}
 }
 _stage: _stages[stage]
-
-// Each stage has its own state.
-$settings: state: redb: path: "\(stage).state"
 
 $local:  local.#Provider
 $random: random.#Provider

@@ -1,5 +1,5 @@
 //! `pravo completions` prints a script that makes the shell ask pravo for completions, so that they
-//! can include the root's addresses and types.
+//! can include the root's addresses, types and stages.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use clap::{Arg, Args};
 use clap_complete::env::Shells;
 use clap_complete::{ArgValueCandidates, CompleteEnv, CompletionCandidate};
 use pravo_model::specification::Kind;
-use pravo_workspace::{Environment, Interrupt, Workspace};
+use pravo_workspace::{Environment, Interrupt, Loader, StageOption, Workspace};
 
 use crate::context::Startup;
 use crate::evaluation::Evaluation;
@@ -54,7 +54,7 @@ pub(crate) fn answer_shell(command_line: fn() -> clap::Command) {
         .complete();
 }
 
-/// Adds completion to every argument that takes an address, a type or a field.
+/// Adds completion to every argument that takes an address, a type, a field or a stage.
 fn with_candidates(command: clap::Command) -> clap::Command {
     let is_output = command.get_name() == "output";
     let complete = |argument: Arg| {
@@ -65,6 +65,9 @@ fn with_candidates(command: clap::Command) -> clap::Command {
         {
             Some("ADDR" | "FROM") => addresses,
             Some("TYPE") => types,
+            Some("STAGE") => {
+                return argument.add(ArgValueCandidates::new(|| stages().unwrap_or_default()));
+            }
             Some("PATH") if is_output => |workspace| {
                 addresses(workspace)
                     .into_iter()
@@ -83,6 +86,26 @@ fn with_candidates(command: clap::Command) -> clap::Command {
 /// Returns names from the root that the partial command line selects, or `None` if that root cannot
 /// be read.
 fn candidates(names: fn(&Workspace) -> BTreeSet<String>) -> Option<Vec<CompletionCandidate>> {
+    let loader = loader_of_command_line()?;
+    let found = tokio::runtime::Runtime::new()
+        .ok()?
+        .block_on(async { loader.open().map(|workspace| names(&workspace)) })
+        .ok()?;
+    Some(found.into_iter().map(CompletionCandidate::new).collect())
+}
+
+/// Like [`candidates`], for the stages.
+fn stages() -> Option<Vec<CompletionCandidate>> {
+    let loader = loader_of_command_line()?;
+    let found = tokio::runtime::Runtime::new()
+        .ok()?
+        .block_on(async { loader.stage_names() })
+        .ok()?;
+    Some(found.into_iter().map(CompletionCandidate::new).collect())
+}
+
+/// A loader for the root, the stage and the tags that the partial command line selects.
+fn loader_of_command_line() -> Option<Loader> {
     let words: Vec<String> = std::env::args_os()
         .filter_map(|word| word.into_string().ok())
         .collect();
@@ -120,14 +143,12 @@ fn candidates(names: fn(&Workspace) -> BTreeSet<String>) -> Option<Vec<Completio
         parallelism: None,
         is_opentofu: false,
         variables: Vec::new(),
+        stage: values("--stage")
+            .last()
+            .map(StageOption::Given)
+            .unwrap_or_default(),
     };
-    let context = startup.enter().ok()?;
-
-    let found = tokio::runtime::Runtime::new()
-        .ok()?
-        .block_on(async { context.open(&evaluation).map(|workspace| names(&workspace)) })
-        .ok()?;
-    Some(found.into_iter().map(CompletionCandidate::new).collect())
+    Some(startup.enter().ok()?.loader(&evaluation))
 }
 
 /// The addresses in the specification and in the state.

@@ -11,7 +11,7 @@ use crate::exit::{Done, Failure, Outcome};
 
 /// `pravo lsp`
 #[derive(Clone, Debug, Args)]
-#[command(after_help = "Examples:\n  pravo lsp\n  pravo lsp -t stage=dev")]
+#[command(after_help = "Examples:\n  pravo lsp\n  pravo lsp --stage dev")]
 pub(crate) struct Lsp {
     #[command(flatten)]
     evaluation: Evaluation,
@@ -21,9 +21,11 @@ pub(crate) struct Lsp {
 }
 
 pub(super) fn run(startup: &Startup, arguments: &Lsp) -> Outcome {
+    let mut parameters = arguments.evaluation.parameters();
+    parameters.stage.clone_from(&startup.stage);
     let options = Options {
         environment: startup.environment.clone(),
-        parameters: arguments.evaluation.parameters(),
+        parameters,
     };
     match pravo_lsp::serve(options, io::stdin(), io::stdout()) {
         Ok(Ending::AfterShutdown) => Ok(Done::Success),

@@ -23,6 +23,7 @@ pub(crate) mod provider;
 pub(crate) mod query;
 pub(crate) mod repository;
 pub(crate) mod show;
+pub(crate) mod stages;
 pub(crate) mod state;
 pub(crate) mod test;
 pub(crate) mod validate;
@@ -61,6 +62,7 @@ pub(crate) async fn dispatch(startup: &Startup, command: Command) -> Outcome {
         Command::Graph(given) => graph::run(&startup.enter()?, &given.arguments),
         Command::Console(given) => console::run(&startup.enter()?, &given.arguments).await,
         Command::Why(given) => why::run(&startup.enter()?, &given.arguments).await,
+        Command::Stages(given) => stages::run(&startup.enter()?, &given.arguments),
         Command::State(given) => state::run(&startup.enter()?, given.arguments).await,
         Command::Provider(command) => provider::run(&startup.enter()?, &command).await,
         Command::Test(arguments) => test::run(&startup.enter()?, &arguments).await,
@@ -112,6 +114,7 @@ fn check_allowed(trust: &Trust, command: &Command) -> Result<(), Error> {
         | Command::Completions(_)
         | Command::Manual(_)
         | Command::Version(_) => Ok(()),
+        Command::Stages(_) => trust.require_review("read the states of all stages"),
         Command::New(_) => trust.require_review("create roots"),
         Command::Link(_) => trust.require_review("create links"),
         Command::Lsp(_) => trust.require_review("run the language server"),

@@ -205,6 +205,12 @@ pub(super) fn document(checked: &CheckedPlan, show_sensitive: bool) -> Json {
     if let Some(provenance) = plan.provenance() {
         document["state"] = provenance.state.as_str().into();
         document["tags"] = provenance.tags.as_slice().into();
+        if let Some(stage) = &provenance.stage {
+            document["stage"] = stage.as_str().into();
+        }
+        if !provenance.changed_variables.is_empty() {
+            document["changed_variables"] = serde_json::json!(provenance.changed_variables);
+        }
     }
 
     crate::render::deletions::add_to_document(

@@ -91,6 +91,9 @@ enum Command {
         /// Move to the state of the root in this directory
         #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
         to_root: Option<PathBuf>,
+        /// The stage of the destination root; required if it has stages
+        #[arg(long, value_name = "NAME", requires = "to_root")]
+        to_stage: Option<String>,
         /// Set a variable of the destination root; required for each variable that selects its
         /// state; repeatable
         #[arg(long = "to-tag", value_name = "NAME[=VALUE]", requires = "to_root")]
@@ -285,7 +288,14 @@ pub(super) async fn run(
         evaluation,
     }: State,
 ) -> Outcome {
-    let loader = &context.loader(&evaluation);
+    let mut loader = context.loader(&evaluation);
+    if matches!(
+        command,
+        Command::Create | Command::ImportTfstate(_) | Command::Restore { .. }
+    ) {
+        loader = loader.allowing_new_workspace();
+    }
+    let loader = &loader;
     let state = &loader.open_state()?;
     if matches!(
         command,
@@ -323,13 +333,14 @@ pub(super) async fn run(
             from,
             to,
             to_root: Some(root),
+            to_stage,
             to_tags,
         } => {
             edit::mv_between(
                 context,
                 state,
                 &from,
-                &state.of_other_root(&root, to_tags)?,
+                &state.of_other_root(&root, to_stage, to_tags)?,
                 &to,
             )
             .await

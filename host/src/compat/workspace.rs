@@ -59,6 +59,7 @@ impl Context {
         } = self.clone();
         Startup {
             logins: Default::default(),
+            stage: Default::default(),
             started_in: None,
             terminal,
             directory,

@@ -251,20 +251,33 @@ fn list_item(entry: &PlanEntry) -> String {
     item
 }
 
-fn state_and_tags(Provenance { state, tags, .. }: &Provenance) -> String {
+fn state_and_tags(provenance: &Provenance) -> String {
+    let mut parts = Vec::new();
+    parts.extend(
+        provenance
+            .stage
+            .iter()
+            .map(|stage| format!("Stage: {}", code_span(stage))),
+    );
+    parts.push(format!("State: {}", code_span(&provenance.state)));
+    parts.extend(labelled_spans("Variables", &provenance.tags));
+    parts.extend(labelled_spans(
+        "Changed since the last apply",
+        &provenance.changed_variables,
+    ));
+    parts.join(". ") + "\n"
+}
+
+/// A label with as many of the items as fit, or `None` if there are no items.
+fn labelled_spans(label: &str, items: &[impl ToString]) -> Option<String> {
     let (listed, unlisted) = fitting(
-        tags.iter().map(|tag| code_span(tag)),
+        items.iter().map(|item| code_span(&item.to_string())),
         usize::MAX,
         TAGS_BYTES,
     );
     let more = (unlisted > 0).then(|| format!("and {unlisted} more"));
-    let tags: Vec<&str> = listed.lines().chain(more.as_deref()).collect();
-    let tags = if tags.is_empty() {
-        String::new()
-    } else {
-        format!(". Variables: {}", tags.join(", "))
-    };
-    format!("State: {}{tags}\n", code_span(state))
+    let spans: Vec<&str> = listed.lines().chain(more.as_deref()).collect();
+    (!spans.is_empty()).then(|| format!("{label}: {}", spans.join(", ")))
 }
 
 /// The collapsed diff, and the number of entries that it shows completely.

@@ -206,17 +206,37 @@ pub fn plan_text(plan: &PlanDocument, view: View) -> String {
     changes_text(plan, ValueChanges::default(), PlanFormat::new(view))
 }
 
-/// The lines that name the state and the stage. They are omitted for the default state without
-/// tags.
-pub(crate) fn heading(Provenance { state, tags, .. }: &Provenance) -> Option<String> {
-    let state_line = format!("State: {}", plain_line(state));
-    match tags.as_slice() {
-        [] => (state != pravo_workspace::DEFAULT_STATE).then_some(state_line),
-        tags => Some(format!(
-            "{state_line}\nVariables: {}",
-            plain_line(&tags.join(", "))
-        )),
+/// The lines that name the stage, the state and the variables. They are omitted for the default
+/// state if there is nothing else to say.
+pub(crate) fn heading(provenance: &Provenance) -> Option<String> {
+    let mut lines = Vec::new();
+    lines.extend(
+        provenance
+            .stage
+            .iter()
+            .map(|stage| format!("Stage: {stage}")),
+    );
+    lines.push(format!("State: {}", provenance.state));
+    if !provenance.tags.is_empty() {
+        lines.push(format!("Variables: {}", provenance.tags.join(", ")));
     }
+    lines.extend(changed_variables(provenance));
+
+    if lines.len() == 1 && provenance.state == pravo_workspace::DEFAULT_STATE {
+        return None;
+    }
+    let lines: Vec<_> = lines.iter().map(|line| plain_line(line)).collect();
+    Some(lines.join("\n"))
+}
+
+/// The line about the variables that differ from those of the last apply, if any do.
+pub(super) fn changed_variables(provenance: &Provenance) -> Option<String> {
+    let changes: Vec<_> = provenance
+        .changed_variables
+        .iter()
+        .map(ToString::to_string)
+        .collect();
+    (!changes.is_empty()).then(|| format!("Changed since the last apply: {}", changes.join(", ")))
 }
 
 /// Like [`plan_text`], but also shows the changes to published values and outputs.

@@ -45,7 +45,7 @@ fn the_recipes_apply_and_plan_the_same_resources_as_their_hcl() {
     // Only production has all of the resources.
     root.pravo("-C terraform init --approve").exits(0);
     let from_hcl = planned_resources(&root, "-C terraform plan --json --var stage=prod");
-    let from_cue = planned_resources(&root, "plan --json -t stage=prod");
+    let from_cue = planned_resources(&root, "plan --json --stage prod");
     assert_eq!(from_cue.len(), 17);
     assert_eq!(from_cue, from_hcl);
 

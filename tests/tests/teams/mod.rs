@@ -11,5 +11,6 @@ mod publishing;
 mod pull_requests;
 mod restores;
 mod saved_plans;
+mod stages;
 mod uncertain;
 mod undo;

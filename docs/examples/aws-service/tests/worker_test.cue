@@ -10,17 +10,20 @@ tests: [string]: test.#Test & {
 	}
 }
 
-tests: "staging is small": steps: [{
-	command: "plan"
-	expect: values: {
-		service: desired_count: 1
-		network: subnets: b?: _|_
-		results: store: tags_all: environment: "staging"
-	}
-}]
+tests: "dev is small": {
+	tags: stage: "dev"
+	steps: [{
+		command: "plan"
+		expect: values: {
+			service: desired_count: 1
+			network: subnets: b?: _|_
+			results: store: tags_all: environment: "dev"
+		}
+	}]
+}
 
-tests: "production spans two zones and keeps its results": {
-	tags: stage: "production"
+tests: "prod spans two zones and keeps its results": {
+	tags: stage: "prod"
 	steps: [{
 		command: "apply"
 		expect: values: {

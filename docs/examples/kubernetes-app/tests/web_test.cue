@@ -4,23 +4,24 @@ import "pravo.dev/test"
 
 // A mock has no server to fill in fields, so the tests give the one that the specification reads.
 tests: [string]: test.#Test & {
+	tags: stage: *"dev" | "prod"
 	mock: addresses: "web.service": values: object: spec: clusterIP: "10.96.0.10"
 }
 
 tests: "everything is in the namespace, and nothing runs as root": steps: [{
 	command: "apply"
 	expect: values: {
-		web: [string]: manifest: metadata: namespace: "shop-staging"
+		web: [string]: manifest: metadata: namespace: "shop-dev"
 		web: deployment: manifest: spec: template: spec: containers: [...{securityContext: runAsNonRoot: true}]
 		address: "10.96.0.10"
 	}
 }]
 
-tests: "production has its own namespace and several replicas": {
-	tags: stage: "production"
+tests: "prod has its own namespace and several replicas": {
+	tags: stage: "prod"
 	steps: [{
 		command: "plan"
-		expect: values: web: deployment: manifest: {metadata: namespace: "shop-production", spec: replicas: >=2}
+		expect: values: web: deployment: manifest: {metadata: namespace: "shop-prod", spec: replicas: >=2}
 	}]
 }
 

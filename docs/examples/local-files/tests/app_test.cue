@@ -9,8 +9,8 @@ tests: "only its owner can read the password": steps: [{
 	expect: values: files: secret: file_permission: "0600"
 }]
 
-tests: "production has three workers": {
-	tags: stage: "production"
+tests: "prod has three workers": {
+	tags: stage: "prod"
 	steps: [{
 		command: "apply"
 		expect: values: files: config: content: =~"workers: 3"

@@ -76,6 +76,8 @@ pub const SPECIFICATION_SELF_REFERENCE: &str = "specification.self-reference";
 pub const SPECIFICATION_SETTINGS: &str = "specification.settings";
 /// A value does not fit its schema.
 pub const SPECIFICATION_VALUE: &str = "specification.value";
+/// The root does not have the chosen stage.
+pub const STAGE_UNKNOWN: &str = "stage.unknown";
 /// An address matches no record.
 pub const STATE_ADDRESS: &str = "state.address";
 /// Another run holds the state's lock.

@@ -99,7 +99,7 @@ pub use self::{
     objects::guard::{CreateGuard, LocatedObject, NewObject},
     plan::{
         ExtraReads, PUBLISH, Place, PlanRun, Provenance, Publication, PublishAction,
-        PublishedChange,
+        PublishedChange, VariableChange,
     },
     providers::consent::Consent,
     records::foreign_changes::ForeignChanges,

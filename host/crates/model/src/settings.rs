@@ -25,6 +25,9 @@ pub struct RootSettings {
     pub forget: Vec<(Address, Option<Span>)>,
     /// Whether there is a `$publish`.
     pub publishes: bool,
+    /// The stage of `$settings.stages` that the settings were evaluated for.
+    #[doc(hidden)]
+    pub stage: Option<String>,
     /// `$settings.pravo`: the versions of pravo that the specification requires.
     #[doc(hidden)]
     pub pravo: Option<VersionConstraint>,
@@ -90,6 +93,9 @@ pub struct StateSettings {
     /// `login: "backend"`: the store is reached with the settings of the project's backend.
     #[doc(hidden)]
     pub uses_backend_login: bool,
+    /// `stage_suffix`: whether `@NAME` is added to the location for a stage or a workspace.
+    #[doc(hidden)]
+    pub has_stage_suffix: bool,
 }
 
 impl From<Location> for StateSettings {
@@ -101,6 +107,7 @@ impl From<Location> for StateSettings {
             timeout: Duration::from_secs(30),
             keys: Vec::new(),
             uses_backend_login: false,
+            has_stage_suffix: true,
         }
     }
 }
@@ -129,6 +136,38 @@ pub enum Location {
         /// Distinguishes the states within one database.
         name: String,
     },
+}
+
+#[doc(hidden)]
+impl Location {
+    /// The stage or workspace whose state has no suffix.
+    pub const DEFAULT_STAGE: &str = "default";
+
+    /// The location of the state of a stage or a workspace, which is next to this location.
+    #[must_use]
+    pub fn of_stage(mut self, stage: &str) -> Self {
+        if stage == Self::DEFAULT_STAGE {
+            return self;
+        }
+        match &mut self {
+            Self::File(path) => path.push_str(&Self::file_suffix(stage)),
+            Self::S3(bucket) | Self::Gcs(bucket) | Self::Azure(bucket) => {
+                bucket.key = format!("{}@{stage}", bucket.key.trim_end_matches('/'));
+            }
+            Self::Postgres { name, .. } => *name = format!("{name}@{stage}"),
+        }
+        self
+    }
+
+    /// What a stage adds to the name of a state file. Dots are escaped, because otherwise the state
+    /// of `a.lock` would be the lock file of `a`.
+    pub fn file_suffix(stage: &str) -> String {
+        if stage == Self::DEFAULT_STAGE {
+            String::new()
+        } else {
+            format!("@{}", stage.replace('.', "%2E"))
+        }
+    }
 }
 
 /// A location in an object store.

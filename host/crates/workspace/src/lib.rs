@@ -9,7 +9,7 @@
 //!
 //! async fn deploy() -> Result<(), Error> {
 //!     let loader = Loader::new("infra", Trust::Reviewed, Environment::of_process())?;
-//!     let workspace = loader.with_tag("stage=prod").open()?;
+//!     let workspace = loader.with_stage("prod").open()?;
 //!
 //!     // The state stays locked from before the plan until the end of the apply.
 //!     let pending = workspace.lock()?.plan(&PlanOptions::default()).await?;
@@ -34,7 +34,7 @@
 //! | `tfstate` | How is a Terraform state parsed and written (`format`), and fetched, locked and replaced (`backend`)? |
 //! | `parameters` | Where do `tags` and `variables` come from, and which source wins? Do `.tofu` files count (`tofu_files`)? |
 //! | `trust` | What may the code of a pull request read, start or approve? |
-//! | `loader` | What is the run for (`purpose`)? Which `modules`, `backend` and workspace does a root use? What keeps secrets out of Git (`gitignore`)? |
+//! | `loader` | What is the run for (`purpose`)? Which `modules`, `backend`, stage and workspace does a root use? What keeps secrets out of Git (`gitignore`)? |
 //! | `providers` | Which providers may run, and with which grants? Which parts of `records` are hidden? |
 //! | `sync` | How is Terraform's state kept current? |
 //! | `state_check` | Is this the right state? |
@@ -76,9 +76,10 @@ pub mod tfstate;
 pub use self::{
     base::{permissions, values},
     commands::served::ServedProvider,
-    commands::{addresses, modules, preview, scratch},
+    commands::{addresses, modules, preview, scratch, stages},
     loader::DEFAULT_STATE,
     parameters::Parameters,
+    parameters::stages::StageOption,
     parameters::tags::TagFile,
     parameters::variables::{VariableFile, VariableOption},
     providers::records,

@@ -36,6 +36,7 @@ const IGNORED: &str = "\
 .pravo/
 *.state
 *.state.*
+*.state@*
 *.plan
 plan.bin
 ";

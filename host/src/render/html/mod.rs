@@ -72,10 +72,16 @@ fn element(tag: &'static str, class: &'static str, text: &str) -> String {
     format!("<{tag} class=\"{class}\">{}</{tag}>", escape(text))
 }
 
-fn provenance(Provenance { state, tags, .. }: &Provenance) -> String {
-    std::iter::once(&format!("State: {state}"))
-        .chain(tags)
-        .map(|text| element("code", "tag", &plain_line(text)))
+fn provenance(provenance: &Provenance) -> String {
+    let stage = provenance
+        .stage
+        .iter()
+        .map(|stage| format!("Stage: {stage}"));
+    stage
+        .chain([format!("State: {}", provenance.state)])
+        .chain(provenance.tags.iter().cloned())
+        .chain(super::plan::changed_variables(provenance))
+        .map(|text| element("code", "tag", &plain_line(&text)))
         .collect()
 }
 

@@ -18,7 +18,7 @@ const DEFAULT_MODULE: &str = "module: \"example.com/infra\"\nlanguage: version: 
 /// The programs in `docs` that can be applied without a server. Each has the directory of an
 /// example or a page, the names of its files, and its tags.
 const DOCUMENTED: [(&str, &str, &str); 12] = [
-    ("examples/local-files", "main.cue", ""),
+    ("examples/local-files", "main.cue", "-t stage=dev"),
     (
         "examples/shared-module",
         "main.cue certificate/certificate.cue cue.mod/module.cue",

@@ -14,6 +14,8 @@ pub enum AnnotationKey {
     Activity(TransactionId),
     /// The saved plans whose apply has begun.
     AppliedPlans,
+    /// The variables of the last apply, except for secret values.
+    AppliedVariables,
     /// The servers that have several addresses, by provider instance.
     ConfirmedAddresses,
     /// The logs that the state has moved away from.
@@ -46,6 +48,8 @@ pub enum AnnotationKey {
     Published,
     /// The types that were seen to become due as time passes.
     RenewingTypes,
+    /// The stage that the state belongs to.
+    Stage,
     /// The backend of Terraform that this state stands for.
     TerraformBackend,
     /// The objects that Terraform's state had at the last import.
@@ -76,6 +80,7 @@ impl AnnotationKey {
         match self {
             Self::Activity(transaction) => format!("{ACTIVITY}{transaction}"),
             Self::AppliedPlans => "applied plans".into(),
+            Self::AppliedVariables => "applied variables 1".into(),
             Self::ConfirmedAddresses => "confirmed addresses 1".into(),
             Self::EarlierLogs => "earlier logs".into(),
             Self::EvaluationMemory => "evaluation memory 1".into(),
@@ -96,6 +101,7 @@ impl AnnotationKey {
             Self::ProviderSettings => "provider settings 1".into(),
             Self::Published => "published".into(),
             Self::RenewingTypes => "renewing types".into(),
+            Self::Stage => "stage 1".into(),
             Self::TerraformBackend => "terraform backend 1".into(),
             Self::TerraformBaseline => "terraform baseline 1".into(),
             Self::TerraformChanges => "terraform changes 1".into(),
@@ -180,6 +186,7 @@ mod tests {
     fn annotations_about_the_whole_state_keep_their_names_and_are_not_history() {
         for (key, name) in [
             (AppliedPlans, "applied plans"),
+            (AppliedVariables, "applied variables 1"),
             (ConfirmedAddresses, "confirmed addresses 1"),
             (EarlierLogs, "earlier logs"),
             (InputFiles, "input files 1"),
@@ -193,6 +200,7 @@ mod tests {
             (ProviderSettings, "provider settings 1"),
             (Published, "published"),
             (RenewingTypes, "renewing types"),
+            (Stage, "stage 1"),
             (TerraformBackend, "terraform backend 1"),
             (TerraformBaseline, "terraform baseline 1"),
             (TerraformChanges, "terraform changes 1"),

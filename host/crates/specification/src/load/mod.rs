@@ -26,6 +26,7 @@ mod module_name;
 mod overlay;
 mod policy;
 mod sensitive;
+pub(crate) mod stages;
 mod state_setting;
 mod state_tags;
 mod survey;
@@ -74,6 +75,8 @@ pub use module_name::{ImportPath, ModuleId, Release};
 pub use overlay::Overlay;
 pub(crate) use sensitive::{has_marks, sensitive_mark};
 #[doc(hidden)]
+pub use stages::{StageChoice, StageRequest, Stages};
+#[doc(hidden)]
 pub use survey::Survey;
 pub(crate) use tags::Request as TagRequest;
 use tags::TagInjector;
@@ -121,6 +124,8 @@ pub struct Reader {
     /// The position of the tags in `inputs`.
     tag_inputs: Range<usize>,
     shares_tags: bool,
+    stage_request: StageRequest,
+    stages: Option<Stages>,
     is_for_cue_command: bool,
     options: Options,
     /// The language versions of the modules that have been read, by their directories.
@@ -169,6 +174,8 @@ impl Reader {
             injector: TagInjector::new(tags),
             tag_inputs: 0..0,
             shares_tags: false,
+            stage_request: StageRequest::default(),
+            stages: None,
             is_for_cue_command: false,
             options: Options::default(),
             languages: BTreeMap::new(),
@@ -320,6 +327,10 @@ impl Reader {
     /// # Errors
     /// Fails if a file cannot be read or parsed, or if there is not exactly one package.
     pub fn root(&mut self) -> Read<Package> {
+        self.with_files_of_stage(Self::read_root)
+    }
+
+    fn read_root(&mut self) -> Read<Package> {
         let import_path = self
             .module
             .as_ref()
@@ -363,6 +374,9 @@ impl Reader {
     /// Injects tag values into files. Fails for invalid values and conditions and, unless the tags
     /// are shared, for tags that nothing uses.
     fn inject(&mut self, files: &mut [File]) -> Read<()> {
+        if self.stages.is_none() {
+            self.choose_stage(files).map_err(|error| vec![error])?;
+        }
         for file in files {
             self.injector.inject(file, &mut self.sources);
         }
@@ -401,6 +415,10 @@ impl Reader {
         if let Some(package) = self.package_of_dependency(directory, wanted) {
             return package;
         }
+        self.with_files_of_stage(|reader| reader.read_package(directory, wanted))
+    }
+
+    fn read_package(&mut self, directory: &Path, wanted: Option<&str>) -> Read<Package> {
         let absolute = fs::canonicalize(directory).map_err(|error| {
             let help = "specify a directory that contains .cue files, or list the files";
             vec![
@@ -481,6 +499,10 @@ impl Reader {
     /// # Errors
     /// Fails if a file cannot be read or parsed.
     pub fn named(&mut self, paths: &[PathBuf]) -> Read<Package> {
+        self.with_files_of_stage(|reader| reader.read_named(paths))
+    }
+
+    fn read_named(&mut self, paths: &[PathBuf]) -> Read<Package> {
         let mut files = Vec::new();
         for path in paths {
             files.push(self.read_listed_file(path)?);

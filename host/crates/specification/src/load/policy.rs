@@ -18,6 +18,7 @@ impl Reader {
     ) -> Self {
         defaults.by_name.extend(root.tag_usage().values.clone());
         self.injector.tags = root.tags().clone();
+        self.injector.stage.clone_from(&root.injector.stage);
         self.injector.sensitive = sensitive;
         self.with_defaults(defaults).sharing_tags()
     }

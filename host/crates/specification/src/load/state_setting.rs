@@ -1,4 +1,4 @@
-//! Determines whether a root that cannot be evaluated may have `$settings.state`.
+//! Determines whether a root that cannot be evaluated may have `$settings.state` or stages.
 
 use std::collections::BTreeSet;
 
@@ -8,10 +8,12 @@ use pravo_cue::syntax::{literal, parse_file};
 use pravo_diag::Diagnostic;
 
 use super::Reader;
+use super::stages::STAGES;
 use crate::imports::is_built_in;
 use crate::possible_fields::{DECODERS, may_declare};
 
-const STATE: [&str; 2] = ["$settings", "state"];
+/// The settings that can put the state somewhere else than in the default file.
+const STATE_SETTINGS: [[&str; 2]; 2] = [["$settings", "state"], ["$settings", STAGES]];
 
 impl Reader {
     /// Whether the root may name its state, with any tags. An unreadable file may.
@@ -26,7 +28,10 @@ impl Reader {
             let parsed = parse_file(&self.sources, id, &self.options);
             if parsed.diagnostics.iter().any(Diagnostic::is_error) {
                 has_syntax_errors = true;
-            } else if may_declare(&parsed.file.declarations, &STATE) {
+            } else if STATE_SETTINGS
+                .iter()
+                .any(|path| may_declare(&parsed.file.declarations, path))
+            {
                 return true;
             }
         }
@@ -67,7 +72,9 @@ fn tokens_may_name_state(texts: &[String]) -> bool {
             _ => None,
         }));
     }
-    STATE.iter().all(|label| names.contains(*label))
+    STATE_SETTINGS
+        .iter()
+        .any(|path| path.iter().all(|label| names.contains(*label)))
 }
 
 /// Whether a file gets no fields from the user's other packages, embedded files or decoded data.

@@ -3,12 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_cue::session::quote;
-use pravo_cue::syntax::ast::{Attribute, Comments, Expression, Field, File};
+use pravo_cue::syntax::ast::{
+    Attribute, BinaryOperator, Comments, Expression, Field, File, LiteralKind, UnaryOperator,
+};
 use pravo_cue::syntax::{self, Around};
 use pravo_diag::{Diagnostic, Source, SourceMap, Span, codes};
 use pravo_secrets::SENSITIVE;
 
+use super::Stages;
 use super::condition::parse_condition;
+use crate::literals;
 use crate::names::suggestion;
 use crate::synthetic::unify;
 
@@ -88,6 +92,10 @@ pub struct TagUsage {
     pub(super) sensitive_labels: BTreeSet<String>,
     /// The tags that overrode a default with a different value.
     overriding: BTreeSet<String>,
+    /// For each shorthand that was given, the tag that it has set.
+    shorthands: BTreeMap<String, String>,
+    /// The default of each `@tag` whose field marks a literal as its default.
+    written_defaults: BTreeMap<String, String>,
 }
 
 impl TagUsage {
@@ -112,8 +120,33 @@ impl TagUsage {
     }
 
     /// Whether no file mentions a tag.
-    pub(super) fn is_empty(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_empty(&self) -> bool {
         self.known.is_empty()
+    }
+
+    /// Whether anything has given a value to the fields with this `@tag`.
+    #[doc(hidden)]
+    pub fn has_value(&self, tag: &str) -> bool {
+        self.values.contains_key(tag)
+    }
+
+    /// The tag that a given shorthand has set, such as `stage` for `-t prod`.
+    #[doc(hidden)]
+    pub fn abbreviated_by(&self, shorthand: &str) -> Option<&str> {
+        self.shorthands.get(shorthand).map(String::as_str)
+    }
+
+    /// The default of a tag's field as `-t` would give it, if that default is a literal.
+    #[doc(hidden)]
+    pub fn written_default(&self, tag: &str) -> Option<&str> {
+        self.written_defaults.get(tag).map(String::as_str)
+    }
+
+    /// Accepts a tag even if no field or file mentions it.
+    pub(super) fn note_used(&mut self, tag: &str) {
+        self.known.insert(tag.to_owned());
+        self.used.insert(tag.to_owned());
     }
 
     /// Adds the tags that other files use.
@@ -158,6 +191,8 @@ pub(super) struct TagInjector {
     pub(super) tags: Tags,
     pub(super) defaults: TagDefaults,
     pub(super) usage: TagUsage,
+    /// The stage, which also counts as a tag of that name without a value.
+    pub(super) stage: Option<String>,
     /// The tags whose fields are marked as ephemeral.
     pub(super) ephemeral: Vec<String>,
     /// The tags whose fields are marked as sensitive.
@@ -182,6 +217,15 @@ impl TagInjector {
         }
     }
 
+    /// Gives a stage to the fields with `@tag(stage)`, which the root need not have.
+    pub(super) fn set_stage(&mut self, name: &str) {
+        self.stage = Some(name.to_owned());
+        self.tags
+            .values
+            .insert((Stages::TAG.to_owned(), Some(name.to_owned())));
+        self.usage.note_used(Stages::TAG);
+    }
+
     /// Whether a file is included, according to the attributes before its package clause.
     pub(super) fn takes_part(&mut self, file: &File) -> bool {
         let excluding = file
@@ -202,7 +246,8 @@ impl TagInjector {
     fn condition(&mut self, attribute: &Attribute) -> bool {
         match parse_condition(attribute.body()) {
             Some(condition) => condition.holds(&mut |name| {
-                let set = self.tags.values.contains(&(name.to_owned(), None));
+                let set = self.tags.values.contains(&(name.to_owned(), None))
+                    || self.stage.as_deref() == Some(name);
                 self.usage.known.insert(name.to_owned());
                 if set {
                     self.usage.used.insert(name.to_owned());
@@ -238,7 +283,7 @@ impl TagInjector {
                 if span.file == field.span.file
                     && (field.span.start..field.span.end).contains(&span.start)
                 {
-                    path.splice(..0, crate::literals::name(field.label.without_alias()));
+                    path.splice(..0, literals::name(field.label.without_alias()));
                 }
             }
         });
@@ -283,6 +328,11 @@ impl TagInjector {
                 });
             }
 
+            if let Some(default) = literal_default(&field.value) {
+                self.usage
+                    .written_defaults
+                    .insert(request.name.clone(), default);
+            }
             let values = self.values(&request);
             if values.is_empty() {
                 let label = field.label.span();
@@ -311,11 +361,17 @@ impl TagInjector {
     /// All values that are set for a field. If they differ, unification reports the conflict.
     fn values(&mut self, request: &Request) -> Vec<String> {
         let mut found = Vec::new();
-        for (name, value) in &self.tags.values {
+        let of_stage = self.stage.clone().map(|stage| (stage, None));
+        for (name, value) in self.tags.values.iter().chain(&of_stage) {
             let text = match value {
                 Some(value) if *name == request.name => value,
                 None if *name == request.name && request.kind == "bool" => "true",
-                None if request.short.contains(name) => name,
+                None if request.short.contains(name) => {
+                    self.usage
+                        .shorthands
+                        .insert(name.clone(), request.name.clone());
+                    name
+                }
                 _ => continue,
             };
             self.usage.used.insert(name.clone());
@@ -341,6 +397,32 @@ impl TagInjector {
     /// Takes the errors for invalid conditions and values found so far.
     pub(super) fn take_errors(&mut self) -> Vec<Diagnostic> {
         std::mem::take(&mut self.errors)
+    }
+}
+
+/// The default in a value such as `*1 | int`, if it is a literal.
+fn literal_default(value: &Expression) -> Option<String> {
+    let Expression::Binary(binary) = value else {
+        return None;
+    };
+    if binary.operator != BinaryOperator::Disjunction {
+        return None;
+    }
+    let marked = binary
+        .operands()
+        .into_iter()
+        .find_map(|operand| match operand {
+            Expression::Unary(unary) if unary.operator == UnaryOperator::Default => {
+                Some(&unary.operand)
+            }
+            _ => None,
+        })?;
+    match marked {
+        Expression::Literal(text) if text.kind == LiteralKind::String => {
+            literals::decode(&text.text)
+        }
+        Expression::Literal(other) => Some(other.text.to_string()),
+        _ => None,
     }
 }
 

@@ -20,6 +20,10 @@ package settings
 	refresh: *"always" | string
 	// The maximum number of concurrent operations.
 	parallelism: *10 | int & >=1
+	// The stages, each of which has its own state. A field with @tag(stage) gets the current one. Must be a literal.
+	stages?: [...string]
+	// The stage to use without --stage and PRAVO_STAGE. Must be a literal.
+	default_stage?: string
 	// Where the state is stored.
 	state: #State
 	// The states of other roots, whose outputs are in $roots.
@@ -51,6 +55,10 @@ package settings
 	timeout?: string
 	// Log in with the settings of the `backend` block in the .tf files.
 	login?: "backend"
+	// In `state`: whether each stage adds @NAME to the name of the state. The default is true.
+	stage_suffix?: bool
+	// In `roots`: the stage of that root whose outputs are read.
+	of_stage?: string
 	// Any one of the keys decrypts the state and saved plans.
 	encryption?: keys!: [...{passphrase_env?: string, file?: string, command?: [...string]}]
 }

@@ -5,6 +5,7 @@ mod generated;
 mod preview;
 mod published;
 mod sensitive_tags;
+mod stages;
 mod terraform;
 
 use std::cell::LazyCell;
@@ -577,9 +578,11 @@ impl Root {
             evaluator.session.track_missing_inputs(unset_tags);
             evaluator.session.track_skipped_code();
 
-            let settings = settings(&mut evaluator)?;
+            let mut settings = settings(&mut evaluator)?;
+            settings.stage = self.stage().map(str::to_owned);
             evaluator.check()?;
             self.check_gateway(&evaluator)?;
+            self.check_stages(&evaluator)?;
             self.check_project_field(&mut evaluator)?;
             self.published
                 .check(&mut evaluator)

@@ -129,8 +129,11 @@ impl Root {
         Ok(())
     }
 
-    /// `terraform.workspace`.
+    /// `terraform.workspace`. In a root that lists stages, that is the stage.
     pub fn workspace(&self) -> &str {
+        if let Some(stage) = self.stage() {
+            return stage;
+        }
         self.terraform
             .as_ref()
             .map_or("default", |terraform| &terraform.workspace)

@@ -11,7 +11,9 @@ use pravo_model::specification::VersionConstraint;
 
 use self::fields::{may_publish, root_field};
 use self::reader::{SettingsReader, below};
+use self::state::{OF_STAGE, STAGE_SUFFIX};
 use crate::evaluator::RootEvaluator;
+use crate::load::stages::{DEFAULT_STAGE, STAGES};
 use crate::nodes;
 use crate::tree::{Data, Tree};
 
@@ -23,7 +25,7 @@ pub(crate) const FORGET: &str = "$forget";
 pub(crate) const PUBLISH: &str = "$publish";
 
 /// The fields of `$settings`.
-pub(crate) const FIELDS: [&str; 10] = [
+pub(crate) const FIELDS: [&str; 12] = [
     "refresh",
     "refresh_all",
     "verify",
@@ -34,6 +36,8 @@ pub(crate) const FIELDS: [&str; 10] = [
     "pravo",
     "gateway",
     "strict_plans",
+    STAGES,
+    DEFAULT_STAGE,
 ];
 
 /// Evaluates a root's settings. Returns the defaults if there is no `$settings`.
@@ -129,15 +133,18 @@ impl SettingsReader<'_> {
                 ),
                 ("strict_plans", Data::Bool(strict)) => root.engine.strict_plans = *strict,
                 ("refresh_all", Data::Bool(all)) => root.refresh_all = *all,
-                // Its value was read from the syntax.
-                ("gateway", Data::Bool(_)) => {}
+                // These values were read from the syntax.
+                ("gateway", Data::Bool(_)) | (STAGES | DEFAULT_STAGE, _) => {}
                 ("policies", _) => root.policies = self.texts(path, tree),
-                ("state", _) => root.state = self.state(path, tree),
+                ("state", _) => root.state = self.state(path, tree, STAGE_SUFFIX),
                 ("roots", Data::Struct(roots)) => {
                     root.roots = roots
                         .iter()
                         .map(|(name, tree)| {
-                            (name.to_string(), self.state(&below(path, name), tree))
+                            (
+                                name.to_string(),
+                                self.state(&below(path, name), tree, OF_STAGE),
+                            )
                         })
                         .collect()
                 }

@@ -5,19 +5,31 @@ use std::time::Duration;
 use pravo_model::settings::{Bucket, KeySource, Location, StateSettings};
 
 use super::reader::{SettingsReader, below, name};
+use crate::load::stages::check_stage_name;
 use crate::tree::{Data, Field, Tree};
 
 pub(crate) const STORES: &[&str] = &["redb", "s3", "gcs", "azure", "postgres"];
 
+/// The field of the root's own state that says whether each stage adds `@NAME` to its location.
+pub(super) const STAGE_SUFFIX: &str = "stage_suffix";
+/// The field of another root's state that names the stage to read.
+pub(super) const OF_STAGE: &str = "of_stage";
+
 impl SettingsReader<'_> {
     /// Reads the settings of one state. It is an error if they configure more than one store.
-    pub(super) fn state(&mut self, path: &[&str], tree: &Tree) -> StateSettings {
+    /// `stage_field` is the field about stages that this state may have.
+    pub(super) fn state(&mut self, path: &[&str], tree: &Tree, stage_field: &str) -> StateSettings {
+        let mut stage = None;
         let mut state = StateSettings::default();
         let mut stores = Vec::new();
         for (field, tree) in self.fields(
             path,
             tree,
-            &[STORES, &["lease", "timeout", "encryption", "login"]].concat(),
+            &[
+                STORES,
+                &["lease", "timeout", "encryption", "login", stage_field],
+            ]
+            .concat(),
         ) {
             let at = below(path, field);
             match field.as_str() {
@@ -25,6 +37,11 @@ impl SettingsReader<'_> {
                 "timeout" => state.timeout = self.duration(&at, tree).unwrap_or(state.timeout),
                 "encryption" => state.keys = self.keys(&at, tree),
                 "login" => state.uses_backend_login = self.is_backend_login(&at, tree),
+                STAGE_SUFFIX => match tree.data {
+                    Data::Bool(has_suffix) => state.has_stage_suffix = has_suffix,
+                    _ => self.mistyped(&at, "bool", tree),
+                },
+                OF_STAGE => stage = self.stage_name(&at, tree),
                 "postgres" => {
                     let fields = self.fields(&at, tree, &["url", "name", "schema"]);
                     let url = self.optional(&at, fields, "url");
@@ -53,7 +70,18 @@ impl SettingsReader<'_> {
         if let Some((_, location)) = stores.pop() {
             state.location = location;
         }
+        if let Some(stage) = stage {
+            state.location = state.location.of_stage(&stage);
+        }
         state
+    }
+
+    fn stage_name(&mut self, path: &[&str], tree: &Tree) -> Option<String> {
+        let stage = self.text(path, tree)?;
+        if let Err(invalid) = check_stage_name(&stage) {
+            self.error(path, invalid.summary, invalid.help);
+        }
+        Some(stage)
     }
 
     fn is_backend_login(&mut self, path: &[&str], tree: &Tree) -> bool {

@@ -7,5 +7,6 @@ pub mod modules;
 pub mod preview;
 pub mod scratch;
 pub(crate) mod served;
+pub mod stages;
 mod validate;
 mod variables;

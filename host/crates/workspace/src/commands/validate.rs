@@ -17,10 +17,32 @@ type Valid = (Vec<Diagnostic>, SourceMap);
 
 impl Loader {
     /// `pravo validate`. Unless values must be concrete, the tags that are needed but not set are
-    /// unknown. The warnings about the root's files go to the reporter.
+    /// unknown. The warnings about the root's files go to the reporter. If no stage is chosen, all
+    /// stages are validated.
     #[doc(hidden)]
     pub async fn validate(&self, must_be_concrete: bool) -> Result<Valid, Error> {
-        self.for_validation().validate_root(must_be_concrete).await
+        let mut loaders = self.for_validation().for_each_stage().into_iter();
+        let Some(first) = loaders.next() else {
+            return Ok(Valid::default());
+        };
+        let (warnings, sources) = first.validate_root(must_be_concrete).await?;
+
+        // The other stages report only what the first stage does not have.
+        let is_new = |one: &Diagnostic| {
+            warnings
+                .iter()
+                .all(|known| (&known.path, &known.summary) != (&one.path, &one.summary))
+        };
+        for loader in loaders {
+            let stage = loader.one_of_all_stages().unwrap_or_default();
+            let (mut more, sources) = loader
+                .validate_root(must_be_concrete)
+                .await
+                .map_err(|error| in_stage(error, stage))?;
+            more.retain(is_new);
+            loader.reporter.warn(&more, &sources);
+        }
+        Ok((warnings, sources))
     }
 
     /// Checks the `.tftest.hcl` files in the root and in `directory`, and the modules that they
@@ -110,6 +132,15 @@ impl Workspace {
     }
 }
 
+/// Adds the stage to errors that another stage does not have.
+fn in_stage(mut error: Error, stage: &str) -> Error {
+    for diagnostic in &mut error.diagnostics {
+        let detail = format!("{}\nThis is in the stage {stage}.", diagnostic.detail);
+        detail.trim_start().clone_into(&mut diagnostic.detail);
+    }
+    error
+}
+
 /// Fails with all `mistakes` if any of them is an error.
 fn require_none(mistakes: Vec<Diagnostic>, root: &Root) -> Result<(), Error> {
     if mistakes.iter().any(Diagnostic::is_error) {
@@ -134,7 +165,11 @@ fn load_to_validate(
     match OtherRoots::read(loader, &unlinked.root_settings) {
         Ok(roots) => Ok((unlinked.link(loader, &roots)?, None)),
         Err(error) => match error.diagnostics.first() {
-            Some(first) if first.code.starts_with(codes::STATE_PREFIX) => {
+            // The other roots need not be deployed in a stage that nobody has asked for.
+            Some(first)
+                if first.code.starts_with(codes::STATE_PREFIX)
+                    || loader.one_of_all_stages().is_some() =>
+            {
                 Ok((unlinked.link_unknown(loader)?, Some(first.summary.clone())))
             }
             _ => Err(error),

@@ -76,7 +76,7 @@ impl Connections {
             lock,
             changes,
             unread,
-        } = extend_lock(loader, lock, data).await?;
+        } = extend_lock_for_stages(loader, lock, data).await?;
         if changes.lines.is_empty() {
             if let Some(error) = unread {
                 report_unread(loader, error);
@@ -118,7 +118,7 @@ impl Connections {
 /// cannot be determined, because a job that only installs providers may lack the necessary files
 /// and credentials.
 pub async fn unapproved(loader: &Loader, lock: &LockFile) -> Vec<String> {
-    extend_lock(loader, lock, Data::Recorded)
+    extend_lock_for_stages(loader, lock, Data::Recorded)
         .await
         .map(|extended| extended.changes.lines)
         .unwrap_or_default()
@@ -131,6 +131,54 @@ struct ExtendedLock {
     changes: LockChanges,
     /// The errors of the data sources that could not be read.
     unread: Option<Error>,
+}
+
+/// Extends the lock file for the chosen stage, or else for all stages.
+///
+/// Not everybody has the variables and the clusters of every stage. So a stage that fails only
+/// gets a note, unless all stages fail.
+async fn extend_lock_for_stages(
+    loader: &Loader,
+    lock: &LockFile,
+    data: Data,
+) -> Result<ExtendedLock, Error> {
+    let mut all = ExtendedLock {
+        lock: lock.clone(),
+        changes: LockChanges::default(),
+        unread: None,
+    };
+    let loaders = loader.for_each_stage();
+    let mut failures = Vec::new();
+    for of_stage in &loaders {
+        match extend_lock(of_stage, &all.lock, data).await {
+            Ok(extended) => {
+                all.lock = extended.lock;
+                all.changes.lines.extend(extended.changes.lines);
+                all.changes.needed.extend(extended.changes.needed);
+                all.unread = all.unread.or(extended.unread);
+            }
+            Err(error) => failures.push((of_stage, error)),
+        }
+    }
+
+    let have_all_failed = failures.len() == loaders.len();
+    for (of_stage, error) in failures {
+        if have_all_failed {
+            return Err(error);
+        }
+        note_skipped_stage(of_stage, &error);
+    }
+    Ok(all)
+}
+
+/// Tells the user that `init` has left out one of the root's stages because of `error`.
+pub(super) fn note_skipped_stage(loader: &Loader, error: &Error) {
+    let stage = loader.one_of_all_stages().unwrap_or_default();
+    let reason = error.diagnostics.first().map_or("", |first| &first.summary);
+    loader.reporter.note(&format!(
+        "Note: the stage {stage} may need more; run pravo init --stage {stage} before you plan \
+         it: {reason}"
+    ));
 }
 
 /// Evaluates the provider instances, and adds the clusters, proxies and hosts that they need in
@@ -255,6 +303,10 @@ impl ApprovalUsage {
 
 /// Tells the user that the lock file approves something which this run does not use.
 pub(super) fn note_unused(loader: &Loader, unused: &str) {
+    // Another stage of the same run may use it.
+    if loader.one_of_all_stages().is_some() {
+        return;
+    }
     loader.reporter.note(&format!(
         "Note: pravo.lock also approves the {unused}, which this run does not use; delete its \
          entry to withdraw that."

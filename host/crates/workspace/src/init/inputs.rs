@@ -82,7 +82,7 @@ pub(super) fn add_to(resolution: &mut Resolution, proposals: &[Proposal]) {
     }
 }
 
-/// Finds the files and hosts that are not granted yet.
+/// Finds the files and hosts that are not granted yet, in the chosen stage or else in all stages.
 ///
 /// Errors in the specification do not fail `init`: the plan reports them, and refuses whatever is
 /// not granted.
@@ -94,7 +94,25 @@ pub fn propose(loader: &Loader, resolution: &Resolution) -> Vec<Proposal> {
             .binaries()
             .map(|binary| Entry::Binary(binary.locked.clone())),
     );
-    let found = search::run(loader, &lock);
+
+    let mut proposals: Vec<Proposal> = Vec::new();
+    for of_stage in loader.for_each_stage() {
+        for new in propose_for_stage(&of_stage, &lock) {
+            let same = proposals.iter_mut().find(|known| {
+                (&known.package, &known.grant, known.is_input_directory)
+                    == (&new.package, &new.grant, new.is_input_directory)
+            });
+            match same {
+                Some(known) => known.is_required |= new.is_required,
+                None => proposals.push(new),
+            }
+        }
+    }
+    proposals
+}
+
+fn propose_for_stage(loader: &Loader, lock: &LockFile) -> Vec<Proposal> {
+    let found = search::run(loader, lock);
     if found.is_partial && lock.binaries().next().is_some() {
         loader.reporter.note(
             "Note: the specification cannot be evaluated in full, so input files may lack \

@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 
 use pravo_diag::codes;
 use pravo_model::capability::{Allow, InstanceAllow};
-use pravo_model::state::StateStore as _;
+use pravo_model::state::{StateStore as _, StateView};
 use pravo_registry::{LockFile, Requirement, Resolution, ResolveOptions, Resolver, UserSettings};
 use pravo_specification::Root;
 use pravo_terraform::config::BUILTIN_PROVIDER;
 
 use super::InitOptions;
+use super::connections::note_skipped_stage;
 use crate::providers::{import_error, inventory, reattached, required_by, required_by_state};
 use crate::trust::Guard;
 use crate::{Error, Loader};
@@ -40,12 +41,14 @@ pub(super) async fn resolve(
                 .all(|requirement| requirement.package != package.to_string())
         })
     {
-        let of_state = required_by_state(&*loader.open_state()?.store().view()?, &lock, &required)?;
-        required.extend(
-            of_state
-                .into_iter()
-                .map(|requirement| lock.with_locked_kind(requirement)),
-        );
+        for view in views_of_stages(loader, options.prune)? {
+            let of_state = required_by_state(&*view, &lock, &required)?;
+            required.extend(
+                of_state
+                    .into_iter()
+                    .map(|requirement| lock.with_locked_kind(requirement)),
+            );
+        }
     }
     let unlocked = unlocked_in_state(loader, &required)?;
     required.extend(unlocked.iter().map(|package| Requirement {
@@ -146,15 +149,30 @@ fn unlocked_in_state(loader: &Loader, required: &[Requirement]) -> Result<BTreeS
     if loader.purpose.is_stateless() || loader.followed_backend()?.is_none() {
         return Ok(BTreeSet::new());
     }
-    Ok(
-        crate::providers::bindings_in(&*loader.open_state()?.store().view()?)?
-            .into_iter()
-            .map(|binding| binding.package)
-            .filter(|package| {
-                package != BUILTIN_PROVIDER && required.iter().all(|one| one.package != *package)
-            })
-            .collect(),
-    )
+    let mut packages = BTreeSet::new();
+    for view in views_of_stages(loader, false)? {
+        let bindings = crate::providers::bindings_in(&*view)?;
+        packages.extend(bindings.into_iter().map(|binding| binding.package));
+    }
+    packages.retain(|package| {
+        package != BUILTIN_PROVIDER && required.iter().all(|one| one.package != *package)
+    });
+    Ok(packages)
+}
+
+/// The state of the chosen stage, or else the states of all stages. Of those, a state that cannot
+/// be read only gets a note, unless `needs_all` is set.
+fn views_of_stages(loader: &Loader, needs_all: bool) -> Result<Vec<Box<dyn StateView>>, Error> {
+    let mut views = Vec::new();
+    for of_stage in loader.clone().allowing_new_workspace().for_each_stage() {
+        let state = of_stage.open_state();
+        match state.and_then(|state| Ok(state.store().view()?)) {
+            Ok(view) => views.push(view),
+            Err(error) if needs_all || of_stage.one_of_all_stages().is_none() => return Err(error),
+            Err(error) => note_skipped_stage(&of_stage, &error),
+        }
+    }
+    Ok(views)
 }
 
 /// Combines the caller's options with the user's configuration.

@@ -13,6 +13,7 @@ pub(crate) mod purpose;
 #[doc(hidden)]
 pub(crate) mod scratch;
 pub(crate) mod shared_tags;
+mod stages;
 mod unapproved;
 
 use std::path::{Path, PathBuf};
@@ -375,6 +376,7 @@ impl Loader {
                     TestUse::Run(run) => options.test_run = Some(run.clone()),
                 }
             })
+            .with_stage_request(self.stage_request())
             .with_store(self.modules())
             .with_downloads(self.downloads())
             .with_overlay(self.overlay.clone()))

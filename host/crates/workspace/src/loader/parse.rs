@@ -2,7 +2,7 @@
 
 use pravo_diag::{Diagnostic, codes};
 use pravo_specification::Root;
-use pravo_specification::load::{Reader, Tags};
+use pravo_specification::load::{Reader, StageChoice, StageRequest, Tags};
 use pravo_terraform::config::Backend;
 use pravo_terraform::tree::{Options, is_project};
 
@@ -17,45 +17,84 @@ impl Loader {
     /// Reads the root, with a reader that `adjust` may change, and selects the workspace if it is a
     /// project.
     pub(crate) fn parse_with(&self, adjust: impl Fn(Reader) -> Reader) -> Result<Root, Error> {
-        let load = |loader: &Self| {
-            Ok::<_, Error>(Root::load_with(
-                adjust(loader.reader()?),
-                &loader.parameters.options(),
-            )?)
-        };
+        let load =
+            |reader| Ok::<_, Error>(Root::load_with(adjust(reader), &self.parameters.options())?);
         if !is_project(self.source()) {
-            return load(self);
+            return load(self.reader()?);
         }
+
+        // If the project lists stages, the selected workspace is one of them. An invalid selection
+        // is reported below, because it matters only if the root really uses its `.tf` files.
+        let selection = self.selected_workspace();
+        let stage_request = StageRequest {
+            required: None,
+            fallback: selection.iter().flatten().map(as_stage).next(),
+        };
+        let load_project = |workspace: Option<&str>| {
+            let reader = self.in_workspace(workspace)?.reader()?;
+            load(reader.with_stage_request(stage_request.clone()))
+        };
+
         // The root gets the tag only if it has a field for it, and then regardless of how the
         // workspace was selected.
-        let mut root = load(&self.in_workspace(None)?).map_err(point_to_variables)?;
+        let mut root = load_project(None).map_err(point_to_variables)?;
         let Some(tree) = root.project() else {
-            return if workspace_tags(self)?.is_empty() {
+            let has_choice = root.stages().is_some() || self.stage_choice().is_some();
+            return if workspace_tags(self)?.is_empty() && !has_choice {
                 Ok(root)
             } else {
-                load(self)
+                load(self.reader()?)
             };
         };
-        let name = workspace_for(self, tree.module.backend.as_ref())?;
+        let name = match root.stage() {
+            Some(stage) => stage_as_workspace(stage, selection?.as_ref())?,
+            None => workspace_for(self, tree.module.backend.as_ref())?,
+        };
         if root.tag_usage().is_known(TAG) {
-            root = load(&self.in_workspace(Some(&name))?)?;
+            root = load_project(Some(&name))?;
         }
         root.set_workspace(&name);
         Ok(root)
     }
 
     /// A copy of the loader whose tag `workspace` is set to `name`, or is removed if `name` is
-    /// `None`.
+    /// `None`. That takes the place of `--stage` and `PRAVO_STAGE`.
     pub(crate) fn in_workspace(&self, name: Option<&str>) -> Result<Self, Error> {
         let mut tags = self.parameters.given_tags(self.environment())?;
         tags.values.retain(|(tag, _)| tag != TAG);
         tags.values
             .extend(name.map(|name| (TAG.to_owned(), Some(name.to_owned()))));
-        Ok(self.with_only_tags(&tags))
+        Ok(self.with_only_tags(&tags).without_stage())
     }
 
-    /// The workspace that the operator has selected, now or with `terraform workspace select`.
+    /// The workspace that the operator has selected: as a stage, by its own name, or earlier with
+    /// `terraform workspace select`. The command line takes precedence over the environment.
     pub(crate) fn selected_workspace(&self) -> Result<Option<WorkspaceSelection>, Error> {
+        let request = self.parameters.stage.request(self.environment());
+        let has_tag = !workspace_tags(self)?.is_empty();
+        let (stage, rival) = match (request.required, request.fallback) {
+            (Some(stage), _) if !has_tag => (stage, None),
+            (Some(stage), _) => (stage, self.named_workspace()?),
+            (None, Some(stage)) if !has_tag => (stage, self.named_workspace()?),
+            (None, _) => {
+                return match self.named_workspace()? {
+                    Some(named) => Ok(Some(named)),
+                    None => remembered_workspace(self)?
+                        .map(|selection| unless_unreviewed(self, selection))
+                        .transpose(),
+                };
+            }
+        };
+        match rival {
+            Some(rival) if rival.name != stage.name => {
+                Err(Error::of(stage.conflict(&as_stage(&rival))))
+            }
+            _ => WorkspaceSelection::new(&stage.name, &stage.by).map(Some),
+        }
+    }
+
+    /// The workspace that the tag `workspace` or `TF_WORKSPACE` names.
+    fn named_workspace(&self) -> Result<Option<WorkspaceSelection>, Error> {
         let variable = |name| {
             Some((
                 self.environment()
@@ -84,9 +123,7 @@ impl Loader {
                 variable,
                 variable != "TF_WORKSPACE",
             ),
-            ([], None) => remembered_workspace(self)?
-                .map(|selection| unless_unreviewed(self, selection))
-                .transpose(),
+            ([], None) => Ok(None),
             _ => Err(error(
                 "the variable workspace needs exactly one value".to_owned(),
             )),
@@ -125,6 +162,25 @@ impl Loader {
     /// has to work while the code is being edited.
     pub(crate) fn parse_for_addresses(&self) -> Result<Root, Error> {
         self.parse_with(|reader| reader.with_tree_options(|options| options.skips_checks = true))
+    }
+}
+
+fn as_stage(selection: &WorkspaceSelection) -> StageChoice {
+    StageChoice::new(&selection.name, &selection.by)
+}
+
+/// The workspace of a project that lists stages, which is its `stage`. Fails if the tag `stage` has
+/// overridden the selection of another workspace.
+fn stage_as_workspace(
+    stage: &str,
+    selection: Option<&WorkspaceSelection>,
+) -> Result<String, Error> {
+    match selection {
+        Some(selection) if selection.name != stage => {
+            let by_tag = StageChoice::new(stage, "a variable");
+            Err(Error::of(as_stage(selection).conflict(&by_tag)))
+        }
+        _ => Ok(stage.to_owned()),
     }
 }
 

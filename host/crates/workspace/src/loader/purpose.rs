@@ -14,6 +14,8 @@ pub(crate) struct RunPurpose {
     state: StateUse,
     pub(crate) providers: ProviderUse,
     pub(super) tests: TestUse,
+    /// Whether `--stage` may name a workspace that does not exist yet.
+    pub(crate) allows_new_workspace: bool,
 }
 
 #[derive(Clone, Default)]

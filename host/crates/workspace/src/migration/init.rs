@@ -13,6 +13,7 @@ use crate::loader::backend::adjacent::needs_init;
 use crate::loader::backend::init_file::InitFile;
 use crate::loader::backend::{agreed, completed, of_block};
 use crate::parameters::workspaces;
+use crate::root::settings::SelectedState;
 use crate::state_check::{self, unimported};
 use crate::sync::{self, Syncer};
 use crate::tfstate::backend::{Backend, BackendKind};
@@ -138,7 +139,11 @@ impl Loader {
     /// state is only checked, and its changes are not read into the view.
     fn check_tfstate(&self, imports: bool) -> Result<TfstateStatus, Error> {
         let backend = initialised_backend(self)?;
-        let (settings, workspace) = self.state_settings()?;
+        let SelectedState {
+            settings,
+            workspace,
+            ..
+        } = self.state_settings()?;
         let state = Syncer::attach(self, self.store(&settings)?, &settings, &workspace);
         if !imports && let Some(syncer) = Syncer::of(&state) {
             syncer.skip_import();

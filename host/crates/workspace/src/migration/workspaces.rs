@@ -16,7 +16,9 @@ use super::init::initialised_backend;
 use super::syncing::{active, begin};
 use crate::base::blocking::blocking;
 use crate::base::store::{commit_annotated, entry};
-use crate::parameters::workspaces::{CODE, DEFAULT, SELECTION_FILE, WorkspaceSelection, state_of};
+use crate::parameters::workspaces::{
+    CODE, DEFAULT, DELETE_COMMAND, SELECTION_FILE, WorkspaceSelection, state_of,
+};
 use crate::state_check::unimported;
 use crate::sync::{SyncIntent, SyncSetting, Syncer, is_requested, last_command};
 use crate::tfstate::backend::owner::OwnerFile;
@@ -24,7 +26,6 @@ use crate::tfstate::backend::{Backend, BackendKind};
 use crate::{Error, Loader};
 
 const NEW: &str = "workspace new";
-const DELETE: &str = "workspace delete";
 
 #[doc(hidden)]
 impl Loader {
@@ -36,6 +37,11 @@ impl Loader {
 
     /// The default workspace, and then the others by name.
     pub fn workspaces(&self) -> Result<Vec<String>, Error> {
+        // The workspaces have to be listed even while the code has errors.
+        let listed = self.listed_stages().unwrap_or_default();
+        if !listed.is_empty() {
+            return Ok(listed);
+        }
         let backend = initialised_backend(self)?;
         let mut found = Vec::new();
         if let Some(names) = synced_workspaces(self, &backend)? {
@@ -49,6 +55,17 @@ impl Loader {
         Ok(found)
     }
 
+    /// Like [`Loader::workspaces`]. If pravo does not follow the project's backend, these are the
+    /// workspaces for which pravo has a state.
+    pub(crate) fn known_workspaces(&self) -> Result<Vec<String>, Error> {
+        if initialised_backend(self).is_ok() {
+            return self.workspaces();
+        }
+        let default = self.store(&settings_of(self, DEFAULT)?)?;
+        let names = blocking(|| default.workspaces())?;
+        Ok(with_default(names.into_iter().collect()))
+    }
+
     /// Whether a workspace exists. pravo's history decides if it has an unsynced state for the
     /// workspace, and otherwise Terraform's backend does.
     pub fn has_workspace(&self, name: &str) -> Result<bool, Error> {
@@ -60,9 +77,8 @@ impl Loader {
         let view = state.view()?;
         let is_synced = SyncSetting::read(&*view)?.is_some();
         match last_command(&*view)? {
-            Some(last) if !is_synced => {
-                Ok(last.command != DELETE || unimported(self, &backend, name, &state)?.is_some())
-            }
+            Some(last) if !is_synced => Ok(last.command != DELETE_COMMAND
+                || unimported(self, &backend, name, &state)?.is_some()),
             _ if !backend.is_supported() => Ok(false),
             _ => {
                 let source = self.open_backend(&backend, name).map_err(Error::of)?;
@@ -119,13 +135,13 @@ impl Loader {
         }
         let state = workspace_state(self, name)?;
         let (lock, session) = if let Some(syncer) = active(&state)? {
-            let (lock, mut session) = begin(&syncer, &state, DELETE, SyncIntent::Ordinary)?;
-            let (lock, _) = session.settle(lock, DELETE, SyncIntent::Ordinary)?;
+            let (lock, mut session) = begin(&syncer, &state, DELETE_COMMAND, SyncIntent::Ordinary)?;
+            let (lock, _) = session.settle(lock, DELETE_COMMAND, SyncIntent::Ordinary)?;
             (lock, Some(session))
         } else if let Some(error) = unimported(self, &initialised_backend(self)?, name, &state)? {
             return Err(Error::of(error));
         } else {
-            (state.lock(DELETE)?, None)
+            (state.lock(DELETE_COMMAND)?, None)
         };
         let view = state.view()?;
         if view
@@ -142,7 +158,15 @@ impl Loader {
         }
         match session {
             Some(session) => session.target.delete(),
-            None => commit_annotated(&*lock.write()?, Vec::new(), Vec::new(), entry(DELETE)).await,
+            None => {
+                commit_annotated(
+                    &*lock.write()?,
+                    Vec::new(),
+                    Vec::new(),
+                    entry(DELETE_COMMAND),
+                )
+                .await
+            }
         }
     }
 }

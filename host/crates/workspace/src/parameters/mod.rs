@@ -1,6 +1,7 @@
 //! The tags, variables and limits that a specification is evaluated with.
 
 pub(crate) mod saved;
+pub(crate) mod stages;
 pub(crate) mod tags;
 pub(crate) mod tofu_files;
 pub(crate) mod variables;
@@ -14,6 +15,7 @@ use pravo_specification::Options;
 use pravo_specification::load::{Reader, TagDefaults, Tags};
 
 use self::saved::SavedVariables;
+use self::stages::StageOption;
 use self::tags::{TagFile, overlay};
 use self::variables::{VariableInputs, VariableOption};
 use crate::Error;
@@ -29,6 +31,7 @@ pub struct Parameters {
     /// Each is `NAME=VALUE` or `NAME`.
     pub tags: Vec<String>,
     pub tag_files: Vec<TagFile>,
+    pub stage: StageOption,
     /// The policies besides those in `$settings`. Their tags may be given too.
     pub policies: Vec<PathBuf>,
     /// The tags of a saved plan, which may be for a policy that only the plan was checked against.
@@ -111,6 +114,7 @@ impl Parameters {
         Ok(
             Reader::within(directory, self.given_tags(environment)?, scope)?
                 .with_defaults(defaults)
+                .with_stage_request(self.stage.request(environment))
                 .with_tree_options(|options| options.variables = Some(variables)),
         )
     }

@@ -1,7 +1,7 @@
 //! The names of a Terraform project's workspaces, and where their states are.
 //!
 //! `$settings.state` names the state of the workspace `default`. Each other workspace has its own
-//! next to that, with `@NAME` added, so no setting can make two of them share one.
+//! next to that, with `@NAME` added. The stages that a root lists get their states in the same way.
 
 use pravo_diag::{Diagnostic, codes};
 use pravo_model::settings::{Location, StateSettings};
@@ -16,6 +16,8 @@ pub(crate) const DEFAULT: &str = TerraformBackend::DEFAULT_WORKSPACE;
 /// The file in which `terraform workspace select` saves the name.
 pub(crate) const SELECTION_FILE: &str = "environment";
 pub(crate) const CODE: &str = codes::TERRAFORM_WORKSPACE;
+/// The command of the transaction that marks a workspace as deleted.
+pub(crate) const DELETE_COMMAND: &str = "workspace delete";
 const HOW_TO_SELECT: &str = "select a workspace with -t workspace=NAME or TF_WORKSPACE";
 const LONGEST: usize = 90;
 
@@ -82,29 +84,31 @@ pub(crate) fn check_written(state: &StateSettings) -> Result<(), Error> {
     )))
 }
 
-/// The state of a workspace, given that of `default`.
+/// The state of a workspace or a stage, given the state as the settings name it.
 pub(crate) fn state_of(mut state: StateSettings, workspace: &str) -> StateSettings {
-    if workspace == DEFAULT {
-        return state;
-    }
-    match &mut state.location {
-        Location::File(path) => *path = file_of(path, workspace),
-        Location::S3(bucket) | Location::Gcs(bucket) | Location::Azure(bucket) => {
-            bucket.key = format!("{}@{workspace}", bucket.key.trim_end_matches('/'));
-        }
-        Location::Postgres { name, .. } => *name = format!("{name}@{workspace}"),
+    if state.has_stage_suffix {
+        state.location = state.location.of_stage(workspace);
     }
     state
 }
 
-/// The state file of a workspace, given the `path` of the default workspace's. Dots are escaped,
-/// because otherwise the state of `a.lock` would be the lock file of `a`.
-pub(crate) fn file_of(path: &str, workspace: &str) -> String {
-    if workspace == DEFAULT {
-        path.to_owned()
-    } else {
-        format!("{path}@{}", workspace.replace('.', "%2E"))
+/// Reverses [`state_of`]. Returns `None` if that has added no suffix.
+pub(crate) fn without_suffix(state: &StateSettings, workspace: &str) -> Option<StateSettings> {
+    if !state.has_stage_suffix || workspace == DEFAULT {
+        return None;
     }
+    let mut state = state.clone();
+    let name = match &mut state.location {
+        Location::File(name) | Location::Postgres { name, .. } => name,
+        Location::S3(bucket) | Location::Gcs(bucket) | Location::Azure(bucket) => &mut bucket.key,
+    };
+    name.truncate(name.rfind('@')?);
+    Some(state)
+}
+
+/// The state file of a workspace, given the `path` of the default workspace's.
+pub(crate) fn file_of(path: &str, workspace: &str) -> String {
+    format!("{path}{}", Location::file_suffix(workspace))
 }
 
 #[cfg(test)]

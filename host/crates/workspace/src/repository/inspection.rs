@@ -92,7 +92,7 @@ fn inspect_valid_root(loader: &Loader, task: RepositoryTask) -> Result<Inspectio
 
 fn states_of_invalid_root(loader: &Loader) -> Result<Vec<StateIdentity>, Error> {
     loader.guarded(Guard::enter)?;
-    let (settings, _workspace) = loader.state_settings()?;
+    let settings = loader.state_settings()?.settings;
     let mut owns = vec![StateIdentity::of_store(loader, &settings)?];
     if is_project(loader.directory()) {
         owns.extend(terraform_state(loader, &loader.parse_for_settings()?));

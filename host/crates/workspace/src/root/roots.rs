@@ -108,6 +108,7 @@ impl OtherRoots {
     /// Reads what each root publishes.
     pub(crate) fn read(loader: &Loader, settings: &RootSettings) -> Result<Self, Error> {
         let mut roots = Self::default();
+        let has_stages = settings.stage.is_some();
         for (name, settings) in &settings.roots {
             if let Some(planned) = loader.outputs_in_place_of_store(settings)? {
                 let values = planned
@@ -120,7 +121,13 @@ impl OtherRoots {
 
             let state = loader.store(settings)?.without_warnings();
             let view = state.view()?;
-            let values = roots.published(name, &state, &*view)?;
+            let mut values = roots.published(name, &state, &*view);
+            if has_stages && let Err(error) = &mut values {
+                for diagnostic in &mut error.diagnostics {
+                    diagnostic.help += "; if that root has stages, of_stage says which one to read";
+                }
+            }
+            let values = values?;
             roots
                 .warnings
                 .extend(outdated_outputs(loader, name, settings, &*view));

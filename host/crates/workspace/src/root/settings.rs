@@ -9,6 +9,8 @@ use pravo_specification::Root;
 use pravo_terraform::tree::is_project;
 
 use super::provider_set::ProviderSet;
+use super::stages;
+use crate::parameters::stages::StageOption;
 use crate::parameters::workspaces::{
     self, CODE, DEFAULT, TAG, WorkspaceSelection, file_of, own_name, state_of,
 };
@@ -22,18 +24,31 @@ const NO_FALLBACK: [&str; 3] = [
     codes::TERRAFORM_WORKSPACE,
 ];
 
+/// The state that a command uses, and what has selected it.
+pub(crate) struct SelectedState {
+    pub(crate) settings: StateSettings,
+    /// The workspace of a project, or the stage of a root that lists stages.
+    pub(crate) workspace: String,
+    /// Whether `workspace` is a stage that the root lists.
+    pub(crate) is_listed_stage: bool,
+}
+
 impl Loader {
     /// Finds the state's settings and the workspace. If the specification has errors, this falls
     /// back to the default state file, provided that it exists and the syntax rules out any other.
-    pub(crate) fn state_settings(&self) -> Result<(StateSettings, String), Error> {
+    pub(crate) fn state_settings(&self) -> Result<SelectedState, Error> {
         match self
             .parse_for_settings()
             .and_then(|root| Ok((self.written_settings(&root)?, root)))
         {
             Ok((settings, root)) => {
                 let state = admit_settings(self, &root, settings)?.state;
-                check_former_workspace(self, &root, &state)?;
-                Ok((state, root.workspace().to_owned()))
+                check_selection(self, &root, &state)?;
+                Ok(SelectedState {
+                    settings: state,
+                    workspace: root.workspace().to_owned(),
+                    is_listed_stage: root.stages().is_some(),
+                })
             }
             Err(error) => default_state(self, error),
         }
@@ -76,6 +91,9 @@ pub(super) fn admit_settings(
     loader.guarded(|guard| {
         let mut parameters = loader.parameters.clone();
         if root.project().is_some() {
+            if let Some(selection) = loader.selected_workspace()? {
+                parameters.stage = StageOption::Given(selection.name);
+            }
             parameters
                 .tags
                 .push(format!("{}={}", workspaces::TAG, root.workspace()));
@@ -88,9 +106,19 @@ pub(super) fn admit_settings(
     Ok(in_workspace(loader.follow_backend(root, settings)?, root))
 }
 
+/// Fails unless `state` is that of the stage or the workspace which the operator means.
+pub(super) fn check_selection(
+    loader: &Loader,
+    root: &Root,
+    state: &StateSettings,
+) -> Result<(), Error> {
+    stages::check_choice(loader, root, state)?;
+    check_former_workspace(loader, root, state)
+}
+
 /// Refuses a root that is no longer a project, if the selected workspace still has the objects
 /// from when it was one. The command would use the state of `default` instead.
-pub(crate) fn check_former_workspace(
+fn check_former_workspace(
     loader: &Loader,
     root: &Root,
     state: &StateSettings,
@@ -101,6 +129,19 @@ pub(crate) fn check_former_workspace(
     let Ok(Some(WorkspaceSelection { name, by, is_tag })) = loader.selected_workspace() else {
         return Ok(());
     };
+
+    // The root may have replaced its workspaces by stages. The default stage must not take the
+    // place of the selected workspace.
+    if let Some(stages) = root.stages() {
+        if stages.chosen.is_some() || !stages.contains(&name) || name == stages.evaluated() {
+            return Ok(());
+        }
+        let error = Diagnostic::error(
+            CODE,
+            format!("{by} selects the workspace {name}, but this root has no .tf files"),
+        );
+        return Err(Error::of(error.with_help(format!("pass --stage {name}"))));
+    }
 
     // The root may have replaced its workspaces by the tag `workspace`. The tag then has to name
     // the selected workspace.
@@ -148,9 +189,8 @@ pub(crate) fn check_former_workspace(
 }
 
 /// Falls back to the default state file when the settings cannot be evaluated because of `error`.
-/// Returns the state's settings and the workspace, or `error` unless it is certain that the root
-/// uses that file.
-fn default_state(loader: &Loader, mut error: Error) -> Result<(StateSettings, String), Error> {
+/// Returns `error` unless it is certain that the root uses that file.
+fn default_state(loader: &Loader, mut error: Error) -> Result<SelectedState, Error> {
     let is_project = is_project(loader.directory());
     let selected = if is_project {
         loader.selected_workspace()?
@@ -165,6 +205,7 @@ fn default_state(loader: &Loader, mut error: Error) -> Result<(StateSettings, St
     let is_final = |diagnostic: &Diagnostic| NO_FALLBACK.contains(&diagnostic.code.as_str());
     if error.diagnostics.iter().any(is_final)
         || !file.exists()
+        || (!is_project && loader.stage_choice().is_some())
         || loader
             .followed_backend()?
             .is_some_and(|backend| backend != Backend::default())
@@ -184,5 +225,9 @@ fn default_state(loader: &Loader, mut error: Error) -> Result<(StateSettings, St
     }
 
     loader.guarded(|guard| guard.check_settings(&RootSettings::default(), &loader.parameters))?;
-    Ok((state_of(StateSettings::default(), &workspace), workspace))
+    Ok(SelectedState {
+        settings: state_of(StateSettings::default(), &workspace),
+        workspace,
+        is_listed_stage: false,
+    })
 }

@@ -96,6 +96,8 @@ pub(crate) enum Finding {
         place: String,
         is_certain: bool,
     },
+    /// The root has this state from before it listed stages.
+    FromBeforeStages(String),
     /// Only this snapshot is left.
     Remains(String),
     /// There is a cache of some remote state.
@@ -355,6 +357,9 @@ fn check_empty_state(facts: &StateFacts, is_importing: bool) -> Vec<Finding> {
     }
 
     let around = &facts.surroundings;
+    if let Some(place) = &around.state_from_before_stages {
+        return vec![Finding::FromBeforeStages(place.clone())];
+    }
     let suspects_terraform = !is_importing && !around.has_asked_backend;
     let terraform = |name: &String, is_certain| Finding::TerraformTrace {
         name: name.clone(),
@@ -375,10 +380,11 @@ fn check_empty_state(facts: &StateFacts, is_importing: bool) -> Vec<Finding> {
             Trace::Snapshot(name) => Some(Finding::Remains(name.clone())),
             // A cache counts only if no states are known, as with earlier versions, which did not
             // record them. Other stages and other roots keep theirs in the same directory.
-            Trace::Cache => {
-                (facts.seen.is_empty() && !around.has_stages && !around.reads_other_roots)
-                    .then_some(Finding::Cached)
-            }
+            Trace::Cache => (facts.seen.is_empty()
+                && !around.has_stages
+                && !around.lists_stages
+                && !around.reads_other_roots)
+                .then_some(Finding::Cached),
             Trace::TerraformKey(name) if !is_importing => Some(terraform(name, true)),
             Trace::TerraformNearby(name) if suspects_terraform => Some(terraform(name, false)),
             _ => None,
@@ -399,7 +405,7 @@ fn check_empty_state(facts: &StateFacts, is_importing: bool) -> Vec<Finding> {
     let others: BTreeSet<_> = used
         .filter_map(|seen| seen.other_workspace.clone())
         .collect();
-    if !is_importing && !others.is_empty() {
+    if !is_importing && !around.lists_stages && !others.is_empty() {
         findings.push(Finding::OtherWorkspaces(others));
     }
     findings

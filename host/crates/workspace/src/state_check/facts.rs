@@ -130,5 +130,9 @@ pub(crate) struct Surroundings {
     pub(crate) has_asked_backend: bool,
     /// Whether tags can select other states.
     pub(crate) has_stages: bool,
+    /// Whether the root lists its stages, so that the name of the selected one is not mistyped.
+    pub(crate) lists_stages: bool,
+    /// The state at the place without the stage's suffix, if it has records of no other stage.
+    pub(crate) state_from_before_stages: Option<String>,
     pub(crate) reads_other_roots: bool,
 }

@@ -68,6 +68,9 @@ impl Finding {
                  created a second time",
             ),
             Self::LeftBehind { place, is_certain } => left_behind(state, place, *is_certain),
+            Self::FromBeforeStages(earlier) => {
+                from_before_stages(state, earlier, root.map(Root::workspace).unwrap_or_default())
+            }
             Self::Remains(snapshot) => with_advice(
                 Diagnostic::warning(
                     "state.missing",
@@ -87,6 +90,16 @@ impl Finding {
             Self::TerraformTrace { name, is_certain } => {
                 let is_project = root.is_some_and(|root| root.project().is_some());
                 terraform_trace(state, name, *is_certain, is_project)
+            }
+            Self::OtherWorkspaces(others) if root.is_some_and(|root| root.project().is_none()) => {
+                Diagnostic::warning(
+                    "state.workspace",
+                    format!(
+                        "there is no state at {state}, and this checkout has used the stages {}",
+                        some_of(others, 10)
+                    ),
+                )
+                .with_help("to go on with their states, list them in $settings.stages")
             }
             Self::OtherWorkspaces(others) => Diagnostic::warning(
                 "state.workspace",
@@ -232,6 +245,18 @@ fn left_behind(state: &str, earlier: &str, is_certain: bool) -> Diagnostic {
         is_certain,
         "check $settings.state; to take that state along, name it there again and run pravo state move-to",
     )
+}
+
+fn from_before_stages(state: &str, earlier: &str, stage: &str) -> Diagnostic {
+    let summary = format!("there is no state at {state}, but this root has one at {earlier}");
+    Diagnostic::error("state.left_behind", summary)
+        .with_detail("An apply could create its objects a second time.")
+        .with_help(format!(
+            "if $settings.state already names a state for each stage, add stage_suffix: false to it\n\
+             if that state is the root's only one, add stage_suffix: stage != \"NAME\", with the \
+             stage that it belongs to\n\
+             {START_EMPTY} --stage {stage}"
+        ))
 }
 
 fn terraform_trace(state: &str, name: &str, is_certain: bool, is_project: bool) -> Diagnostic {

@@ -221,6 +221,8 @@ impl StateCheck<'_> {
             default_file: is_left_behind.then(|| default.to_string()),
             has_asked_backend,
             has_stages: !StageTags::of(self.root).is_only_one(),
+            lists_stages: self.root.stages().is_some(),
+            state_from_before_stages: self.state_from_before_stages(),
             reads_other_roots: !self.settings.roots.is_empty(),
         })
     }

@@ -114,7 +114,7 @@ fn value_hash(root: &Root, tag: &str) -> String {
 pub(super) struct KnownState {
     pub(super) place: KnownPlace,
     pub(super) stage: StageTags,
-    /// The workspace of a Terraform project, unless it is `default`.
+    /// The workspace of a Terraform project or the listed stage, unless it is `default`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     workspace: Option<String>,
     pub(super) id: String,
@@ -207,6 +207,7 @@ impl KnownStates {
                 && known.begun == begun
                 && known.ended.is_some() == last.ended.is_some()
                 && known.has_records
+                && known.workspace() == root.workspace()
         }) {
             return Ok(());
         }

@@ -10,6 +10,7 @@
 //! | What follows from it? | `decision`, a pure function. `tests` is its table of cases |
 //! | What is the user told? | `findings` |
 //! | What is read after a state has gone back in time? | `rollback` |
+//! | Which stage does a state belong to? | `stage` |
 //! | What has become of Terraform's state since the import, and who owns it? | `predecessor` |
 //!
 //! Evidence that cannot result from correct use causes an error, and any other a warning.
@@ -24,6 +25,7 @@ mod gather;
 mod known;
 pub(crate) mod predecessor;
 pub(crate) mod rollback;
+pub(crate) mod stage;
 #[cfg(test)]
 mod tests;
 

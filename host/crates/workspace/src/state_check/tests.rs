@@ -101,7 +101,7 @@ fn elsewhere(facts: &mut StateFacts) -> &mut SeenState {
 fn an_empty_state() {
     // To plan, and to plan an import.
     #[rustfmt::skip]
-    let cases: [(&str, Edit<StateFacts>, [&str; 2]); 21] = [
+    let cases: [(&str, Edit<StateFacts>, [&str; 2]); 23] = [
         ("new", |_| {}, ["", ""]),
         ("the files name a backend", |f| f.terraform = TfstateLookup::Expected("s3".into()), ["StillInTerraform!", ""]),
         ("the backend has a state", |f| f.terraform = imported().terraform, ["NotImported!", ""]),
@@ -117,6 +117,8 @@ fn an_empty_state() {
         ("another workspace", |f| elsewhere(f).other_workspace = Some("dev".into()), ["OtherWorkspaces", ""]),
         ("the default file", |f| f.surroundings.default_file = Some("".into()), ["LeftBehind!", "LeftBehind!"]),
         ("the same with stages", |f| { f.surroundings.default_file = Some("".into()); f.surroundings.has_stages = true }, ["LeftBehind", "LeftBehind"]),
+        ("a state without the suffix", |f| f.surroundings.state_from_before_stages = Some("".into()), ["FromBeforeStages!", "FromBeforeStages!"]),
+        ("another stage's cache", |f| { f.surroundings.traces = vec![Trace::Cache]; f.surroundings.lists_stages = true }, ["", ""]),
         ("a snapshot", |f| f.surroundings.traces = vec![Trace::Snapshot("".into())], ["Remains!", "Remains!"]),
         ("a cache", |f| f.surroundings.traces = vec![Trace::Cache], ["Cached", "Cached"]),
         ("another root's cache", |f| { f.surroundings.traces = vec![Trace::Cache]; f.surroundings.reads_other_roots = true }, ["", ""]),

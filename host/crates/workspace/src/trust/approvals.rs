@@ -22,6 +22,7 @@ use crate::base::permissions::{self, Enforcement};
 use crate::base::store::is_same_place;
 use crate::parameters::tofu_files;
 use crate::parameters::variables::{VariableFile, VariableOption};
+use crate::parameters::workspaces;
 use crate::{Error, Parameters, TagFile};
 
 /// The error for something that the target branch does not approve.
@@ -228,11 +229,13 @@ impl Guard {
         parameters: &Parameters,
     ) -> Result<(), Error> {
         let has_settings = self.has_target_root();
-        let trusted = if has_settings {
+        let mut trusted = if has_settings {
             self.trusted_settings(parameters)?
         } else {
             RootSettings::default()
         };
+        // The stage is part of the place, because the pull request can change the default stage.
+        trusted.state = state_of_stage(&trusted);
         let trusted_states = || trusted.roots.values().chain([&trusted.state]);
         let trusted_keys = || trusted_states().flat_map(|state| &state.keys);
         let is_inside = |file: &str| self.checkout.contains(&self.root.join(file));
@@ -248,7 +251,7 @@ impl Guard {
                     .any(|known| is_same_place(known, state) && known.keys == state.keys)
         };
 
-        let state = (!is_approved(&settings.state)).then(|| "state".to_owned());
+        let state = (!is_approved(&state_of_stage(settings))).then(|| "state".to_owned());
         let other = settings
             .roots
             .iter()
@@ -343,6 +346,13 @@ impl Guard {
             .with_downloads(downloads);
         Ok(Root::load_with(reader, &parameters.options())?)
     }
+}
+
+/// The state of the listed stage that the settings were evaluated for, or else the state that they
+/// name.
+fn state_of_stage(settings: &RootSettings) -> StateSettings {
+    let stage = settings.stage.as_deref().unwrap_or(workspaces::DEFAULT);
+    workspaces::state_of(settings.state.clone(), stage)
 }
 
 /// Returns the grants that the target branch approves for a component. A component can read the

@@ -157,6 +157,9 @@ impl Workspace {
 
     pub fn view(&self) -> Result<Box<dyn StateView>, Error> {
         let view = current_view(&self.store)?;
+        if let Some(stage) = self.stage_of_state() {
+            state_check::stage::check(stage, &self.store, &*view)?;
+        }
         self.recall(&*view)?;
         Ok(view)
     }
@@ -180,6 +183,16 @@ impl Workspace {
 impl Workspace {
     pub(crate) fn settings(&self) -> &RootSettings {
         &self.loaded.root_settings
+    }
+
+    /// The listed stage that the state has to belong to. The steps of a test share one state,
+    /// whatever their stages are.
+    pub(crate) fn stage_of_state(&self) -> Option<&str> {
+        if self.loader.purpose.is_test() {
+            None
+        } else {
+            self.root().stage()
+        }
     }
 
     /// An engine that reports its progress and can be interrupted.

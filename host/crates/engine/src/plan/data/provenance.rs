@@ -6,6 +6,7 @@
 //! by being empty.
 
 use std::collections::VecDeque;
+use std::fmt;
 
 use pravo_diag::Diagnostic;
 use pravo_model::state::{Annotation, AnnotationKey, StateCommand, StateError, StateView};
@@ -53,6 +54,14 @@ pub struct Provenance {
     pub state: String,
     /// The tags that are safe to show, as they were given.
     pub tags: Vec<String>,
+    /// The chosen stage, which `tags` does not repeat.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stage: Option<String>,
+    /// The variables that differ from those of the last apply, and are safe to show.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub changed_variables: Vec<VariableChange>,
     id: String,
     place: Place,
     /// `None` if there was no state yet.
@@ -62,6 +71,24 @@ pub struct Provenance {
     /// Whether the plan was read from a file.
     #[serde(skip)]
     pub(crate) is_saved: bool,
+}
+
+/// A variable that has another value than in the last apply.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct VariableChange {
+    /// The name of the variable.
+    pub name: String,
+    /// The earlier value as it is shown, such as `7`, `1 (default)` or `(not set)`.
+    pub before: String,
+    /// The value in this plan, in the same form.
+    pub after: String,
+}
+
+impl fmt::Display for VariableChange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {} → {}", self.name, self.before, self.after)
+    }
 }
 
 /// A state at one moment.
@@ -101,6 +128,8 @@ impl Provenance {
         Ok(Self {
             state: place.name().to_owned(),
             tags: Vec::new(),
+            stage: None,
+            changed_variables: Vec::new(),
             id: format!("{id:032x}"),
             place,
             version,

@@ -34,13 +34,15 @@ pub struct Declaration {
 }
 
 impl Preview {
-    /// The same package with each of the other sets of tags that its code mentions.
+    /// The same package with each of the other sets of tags that its code mentions, and in
+    /// each of its stages.
     pub fn with_other_tags(&self) -> Result<Vec<Self>, Error> {
         let loader = self.without_secrets();
         let mut parameters = self.loader.parameters.clone();
+        let (root, _) = self.read(&loader)?;
         let alternatives = parameters
             .given_tags(loader.environment())?
-            .alternatives(self.read(&loader)?.0.sources());
+            .alternatives(root.sources());
         parameters.tag_files.clear();
         let with_tags = |tags: Tags| {
             self.loader.clone().with_parameters(Parameters {
@@ -48,10 +50,14 @@ impl Preview {
                 ..parameters.clone()
             })
         };
-        Ok(alternatives
+        let mut loaders: Vec<_> = alternatives.into_iter().map(with_tags).collect();
+        for stage in root.stages().iter().flat_map(|stages| &stages.names) {
+            loaders.push(self.loader.in_listed_stage(stage)?);
+        }
+        Ok(loaders
             .into_iter()
-            .map(|tags| Self {
-                loader: with_tags(tags),
+            .map(|loader| Self {
+                loader,
                 ..self.clone()
             })
             .collect())

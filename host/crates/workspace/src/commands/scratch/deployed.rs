@@ -1,7 +1,7 @@
 //! Reads the records in all states of a root, so that its tests can leave their objects alone.
 //!
-//! Nothing lists a root's states. They are found through the values of tags that the code mentions,
-//! the states that this checkout has used, the files in its directory, and Terraform's backend.
+//! The states are found through the listed stages, the values of tags that the code mentions, the
+//! states that this checkout has used, the files in its directory, and Terraform's backend.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -202,6 +202,19 @@ impl StateLocations {
                 .unreadable
                 .push(unreadable("Terraform's state", &error)),
         }
+        for stage in root.stages().iter().flat_map(|stages| &stages.names) {
+            let other = loader.in_listed_stage(stage)?;
+            let added = other
+                .parse_sharing_tags()
+                .and_then(|root| self.add_stage(&other, &root));
+            if let Err(error) = added {
+                self.unreadable.push(unreadable(
+                    &format!("the state of the stage {stage}"),
+                    &error,
+                ));
+            }
+        }
+
         let given = loader.parameters.given_tags(loader.environment())?;
         let selecting: BTreeSet<_> = root.state_tags().into_iter().flatten().collect();
         let selects_state = |tags: &Tags| {

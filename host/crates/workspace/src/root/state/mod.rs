@@ -20,7 +20,7 @@ use pravo_state::{Backup, BackupOptions, KeptFiles, Prune, Pruned, State};
 use pravo_terraform::tree::is_project;
 
 pub use self::edit::Removed;
-use super::settings::{admit_settings, check_former_workspace};
+use super::settings::{SelectedState, admit_settings, check_selection};
 use crate::base::store::{commit_annotated, is_same_place};
 use crate::loader::backend::init_file::InitFile;
 use crate::loader::operator::StateOperator;
@@ -87,9 +87,15 @@ impl Loader {
 
     #[doc(hidden)]
     pub fn open_state(&self) -> Result<RootState, Error> {
-        let (settings, workspace) = self.state_settings()?;
+        let SelectedState {
+            settings,
+            workspace,
+            is_listed_stage,
+        } = self.state_settings()?;
+        let store = self.store(&settings)?;
+        state_check::stage::check_if_readable(is_listed_stage.then_some(&workspace), &store)?;
         Ok(RootState {
-            store: Syncer::attach(self, self.store(&settings)?, &settings, &workspace),
+            store: Syncer::attach(self, store, &settings, &workspace),
             settings,
             workspace,
             loader: self.clone(),
@@ -284,7 +290,7 @@ pub(crate) fn open_own_state(
     if let Some(scratch) = loader.purpose.scratch() {
         return scratch.state.open_with(loader, operator);
     }
-    check_former_workspace(loader, root, settings)?;
+    check_selection(loader, root, settings)?;
     let state = loader.store_with(settings, operator)?;
     Ok(Syncer::attach(loader, state, settings, root.workspace()))
 }
@@ -305,15 +311,12 @@ impl RootWithState {
     pub(crate) fn of(loader: &Loader, root: Root) -> Result<Self, Error> {
         let written = loader.written_settings(&root)?;
         let settings = admit_settings(loader, &root, written)?;
-        check_former_workspace(loader, &root, &settings.state)?;
+        check_selection(loader, &root, &settings.state)?;
+        let store = loader.store(&settings.state)?;
+        state_check::stage::check_if_readable(root.stage(), &store)?;
         Ok(Self {
             loader: loader.clone(),
-            state: Syncer::attach(
-                loader,
-                loader.store(&settings.state)?,
-                &settings.state,
-                root.workspace(),
-            ),
+            state: Syncer::attach(loader, store, &settings.state, root.workspace()),
             root,
             settings,
         })

@@ -5,18 +5,25 @@ use std::path::Path;
 
 use pravo_diag::Diagnostic;
 use pravo_model::state::StateStore as _;
-use pravo_specification::load::Tags;
+use pravo_specification::load::{Stages, Tags};
 
 use super::RootState;
+use crate::parameters::stages::StageOption;
 use crate::parameters::workspaces;
 use crate::root::settings;
 use crate::state_check::StateCheck;
 use crate::{Error, Parameters};
 
 impl RootState {
-    /// Opens the state that `tags` select in another root. Defaults and `PRAVO_TAG_*` variables are
-    /// not allowed to select that state, because they are meant for the current root.
-    pub fn of_other_root(&self, directory: &Path, tags: Vec<String>) -> Result<Self, Error> {
+    /// Opens the state that `stage` and `tags` select in another root. Defaults and environment
+    /// variables are not allowed to select that state, because they are meant for the current root.
+    pub fn of_other_root(
+        &self,
+        directory: &Path,
+        stage: Option<String>,
+        tags: Vec<String>,
+    ) -> Result<Self, Error> {
+        let has_stage = stage.is_some();
         let absolute = self
             .loader
             .resolve(directory)
@@ -27,16 +34,25 @@ impl RootState {
             .for_directory(&absolute)
             .with_parameters(Parameters {
                 tags,
+                stage: stage.map_or(StageOption::Ignored, StageOption::Given),
                 ..Parameters::default()
             });
         let root = loader.parse()?;
+        let given = loader.parameters.options().tags;
+        if !has_stage && let Some(stages) = root.stages() {
+            require_stage_tag(stages, directory, &given)?;
+        }
+
         let uses_workspaces = root.project().is_some()
+            && root.stages().is_none()
+            && !has_stage
             && [root.workspace(), &self.workspace] != [workspaces::DEFAULT; 2];
         let choices = root
             .state_tags()
             .into_iter()
+            .filter(|names| root.stages().is_none() || !names.contains(Stages::TAG))
             .chain(uses_workspaces.then(|| [workspaces::TAG.to_owned()].into()));
-        check_chosen(choices, directory, &loader.parameters.options().tags)?;
+        check_chosen(choices, directory, &given)?;
         let other = loader.open_state()?;
         // A specification with errors can still receive records in its default state.
         let settings =
@@ -53,6 +69,27 @@ impl RootState {
             .warn(&state_check.check(&*other.store.view()?)?, root.sources());
         Ok(other)
     }
+}
+
+/// Fails unless one of the `given` tags chooses among the `stages` of the root in `directory`.
+fn require_stage_tag(stages: &Stages, directory: &Path, given: &Tags) -> Result<(), Error> {
+    let is_choice = |(tag, value): &(String, Option<String>)| match value {
+        Some(_) => tag == Stages::TAG,
+        None => stages.contains(tag),
+    };
+    if given.values.iter().any(is_choice) {
+        return Ok(());
+    }
+    let error = Diagnostic::error(
+        "stage.missing",
+        format!("no stage is chosen for the root {}", directory.display()),
+    )
+    .with_detail("Neither --stage, PRAVO_STAGE nor a default choose the stage of a second root.")
+    .with_help(format!(
+        "pass --to-stage NAME; the stages are {}",
+        stages.names.join(", ")
+    ));
+    Err(Error::of(error))
 }
 
 /// Fails unless the `given` tags include at least one name from each of the `choices`, which are

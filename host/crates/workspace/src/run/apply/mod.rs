@@ -15,7 +15,7 @@ use std::path::PathBuf;
 
 use pravo_diag::{Diagnostic, codes};
 use pravo_engine::{Applied, EvaluatedAhead, FrontEnd, Plan};
-use pravo_model::state::{StateLock, StateStore as _, StateWriter as _};
+use pravo_model::state::{Annotation, AnnotationKey, StateLock, StateStore as _, StateWriter as _};
 use pravo_terraform::memory::Memory;
 
 use self::publisher::Publisher;
@@ -23,12 +23,13 @@ use self::rounds::FollowUpReview;
 pub use self::rounds::{AutoApprove, FollowUp, Reviewer};
 pub use self::undo::Undo;
 use self::undone_outputs::UndoneOutputs;
+use super::plan::variables::SetVariables;
 use super::plan::{PlanUse, provenance};
 use crate::base::blocking::{STACK, blocking};
 use crate::base::values::some_of;
 use crate::loader::gitignore::RulePlacement;
 use crate::root::policies::Policies;
-use crate::{CheckedPlan, Error, PlanOptions, Workspace};
+use crate::{CheckedPlan, Error, PlanOptions, Workspace, state_check};
 
 /// The operation that the state is locked for. Its name appears in the lock and in the state's
 /// history.
@@ -227,9 +228,15 @@ impl PendingApply<'_> {
         *workspace.operator.rules() = RulePlacement::for_plan(&plan.plan);
 
         let memory = workspace.memory_annotation(Memory::before_apply)?;
+        let stage =
+            state_check::stage::annotation(workspace.stage_of_state(), &*workspace.view()?)?;
+        let variables = variables_annotation(workspace, &plan.plan, operation)?;
         let writer = lock.write()?;
         let releases = workspace.releases_annotation(writer.transaction(), &plan.plan);
-        let publisher = Publisher::new(writer, memory.into_iter().chain(releases).collect());
+        // The stage is stored before the first change, in case the run is killed, and again at the
+        // end, in case there is no change.
+        let opening = memory.into_iter().chain(releases).chain(stage.clone());
+        let publisher = Publisher::new(writer, opening.collect());
         let outdated = workspace
             .state_check()
             .outdated_reads(&*workspace.view()?)?;
@@ -280,7 +287,10 @@ impl PendingApply<'_> {
             workspace.state_check().accept();
         }
         workspace.keep_project_outputs();
-        let last = binding.into_iter().chain(activity).collect();
+        let last = [binding, activity, stage, variables]
+            .into_iter()
+            .flatten()
+            .collect();
         let concluded = publisher
             .conclude(last)
             .await
@@ -317,6 +327,26 @@ impl PendingApply<'_> {
             workspace.state_check().accept();
         }
         Ok(applied)
+    }
+}
+
+/// The annotation with the variables that the next plan compares its own with. After an undo or a
+/// destroy, the objects no longer follow from any variables.
+fn variables_annotation(
+    workspace: &Workspace,
+    plan: &Plan,
+    operation: Operation,
+) -> Result<Option<Annotation>, Error> {
+    if operation == Operation::Import || (plan.is_destroy() && plan.is_partial()) {
+        return Ok(None);
+    }
+    let root = workspace.root();
+    let view = workspace.view()?;
+    match plan.provenance() {
+        Some(provenance) if operation == Operation::Apply && !plan.is_destroy() => {
+            SetVariables::of(root, &provenance.tags).annotation(root, &*view)
+        }
+        _ => Ok(AnnotationKey::AppliedVariables.update(&*view, None)?),
     }
 }
 

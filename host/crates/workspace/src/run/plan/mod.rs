@@ -7,6 +7,7 @@ pub(crate) mod provenance;
 mod roots;
 mod scripts;
 mod unmounted;
+pub(crate) mod variables;
 
 use std::collections::{BTreeSet, HashSet};
 use std::path::PathBuf;

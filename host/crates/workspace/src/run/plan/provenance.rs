@@ -9,7 +9,9 @@ use pravo_model::state::StateView;
 use pravo_secrets::classifier::may_be_secret;
 use pravo_secrets::masker::replace_text;
 use pravo_secrets::{SENSITIVE, spellings};
+use pravo_specification::load::Stages;
 
+use super::variables::SetVariables;
 use crate::run::saved::codec;
 use crate::{Error, Workspace};
 
@@ -47,23 +49,37 @@ pub(crate) fn of(
     })?;
     let mut provenance = Provenance::new(u128::from_le_bytes(id), state, place(workspace))?;
     let (tags, _) = codec::decode(plan.tags())?;
-    let usage = workspace.root().tag_usage();
+    let root = workspace.root();
+    let usage = root.tag_usage();
     let sensitive = workspace.loaded.sensitive_tags();
-    for tag in &tags {
-        let (name, value) = tag.split_once('=').unwrap_or((tag, ""));
-        let is_marked = usage.may_be_sensitive(name) || sensitive.contains(name);
-        if is_marked && value.len() >= SHORTEST_SECRET {
-            provenance.state = replace_text(&provenance.state, spellings(value), |_| SENSITIVE);
-        }
+    let is_marked = |name: &str| usage.may_be_sensitive(name) || sensitive.contains(name);
+    let may_print = |name: &str, value: &str| {
         // Only a policy knows whether a tag of its own is sensitive.
-        let is_secret = is_marked
+        let is_secret = is_marked(name)
             || !usage.is_known(name)
-            || plan.secret_tags().contains(tag)
             || may_be_secret(name, value)
             || is_state_credential(workspace, value);
-        if !is_secret && tag.len() <= LONGEST_TAG && !tag.contains(char::is_control) {
+        !is_secret
+            && name.len() + value.len() < LONGEST_TAG
+            && !name.contains(char::is_control)
+            && !value.contains(char::is_control)
+    };
+
+    for tag in &tags {
+        let (name, value) = tag.split_once('=').unwrap_or((tag, ""));
+        if is_marked(name) && value.len() >= SHORTEST_SECRET {
+            provenance.state = replace_text(&provenance.state, spellings(value), |_| SENSITIVE);
+        }
+        let is_stage = root.stages().is_some() && name == Stages::TAG;
+        if !is_stage && may_print(name, value) && !plan.secret_tags().contains(tag) {
             provenance.tags.push(tag.clone());
         }
+    }
+
+    provenance.stage = workspace.loader.stage_of(root).map(str::to_owned);
+    if !plan.is_destroy() {
+        provenance.changed_variables =
+            SetVariables::of(root, &provenance.tags).changes(root, state, may_print)?;
     }
     Ok(provenance)
 }

@@ -25,7 +25,7 @@ impl Loader {
     #[doc(hidden)]
     pub async fn open_for_plan(&self, plan: &mut Plan) -> Result<Workspace, Error> {
         let (tags, variables) = codec::decode(plan.tags())?;
-        let loader = with_saved_variables(self, variables)?;
+        let loader = with_saved_selection(self, plan, variables)?;
         if plan.provenance().is_some() {
             open(&loader, plan, &tags).await
         } else {
@@ -39,7 +39,38 @@ impl Loader {
     /// plan. Unlike [`Loader::open_for_plan`], this does not check the ones that are given now.
     pub(crate) fn with_parameters_of(&self, plan: &Plan) -> Result<Self, Error> {
         let (tags, variables) = codec::decode(plan.tags())?;
-        with_saved_tags(&with_saved_variables(self, variables)?, &tags)
+        with_saved_tags(&with_saved_selection(self, plan, variables)?, &tags)
+    }
+}
+
+/// A loader with the stage of a saved plan, or with its workspace and its Terraform variables.
+fn with_saved_selection(
+    loader: &Loader,
+    plan: &Plan,
+    saved: SavedVariables,
+) -> Result<Loader, Error> {
+    match plan.provenance().and_then(|origin| origin.stage.as_deref()) {
+        Some(stage) if saved.workspace.is_none() => with_saved_stage(loader, stage),
+        _ => with_saved_variables(loader, saved),
+    }
+}
+
+/// The plan chooses its stage, unless the operator has chosen another.
+fn with_saved_stage(loader: &Loader, planned: &str) -> Result<Loader, Error> {
+    match loader.read_stages()?.and_then(|stages| stages.chosen) {
+        Some(chosen) if chosen != planned => {
+            let error = Diagnostic::error(
+                "plan.state",
+                format!(
+                    "the plan is for the stage {}, but the stage {chosen} is chosen",
+                    planned.escape_debug()
+                ),
+            );
+            Err(Error::of(error.with_help(
+                "a saved plan names its own stage: check --stage and PRAVO_STAGE, or create a new plan",
+            )))
+        }
+        _ => Ok(loader.clone().with_stage(planned)),
     }
 }
 

@@ -1,0 +1,115 @@
+//! `pravo stages`: the stages of a root, or the workspaces of a project, with their last applies.
+
+use pravo_diag::{Diagnostic, Severity};
+use pravo_model::specification::Kind;
+use pravo_model::state::{Origin, StateStore as _, TransactionId, TransactionRecord};
+use pravo_terraform::tree::is_project;
+
+use crate::parameters::workspaces::DEFAULT;
+use crate::run::apply::Operation;
+use crate::{Error, Loader};
+
+/// One stage of a root.
+#[non_exhaustive]
+pub struct StageStatus {
+    pub name: String,
+    /// Whether a command with the same options would use this stage.
+    pub is_selected: bool,
+    /// `None` if the state cannot be read, which is reported as a warning.
+    pub state: Option<StageState>,
+}
+
+/// What the state of a stage holds.
+#[non_exhaustive]
+pub struct StageState {
+    pub place: String,
+    pub resources: usize,
+    /// The last apply, destroy or undo.
+    pub last_apply: Option<TransactionRecord>,
+    /// Who ran that transaction.
+    pub origin: Option<Origin>,
+}
+
+impl Loader {
+    /// The names that `--stage` accepts. Empty for a root without stages.
+    #[doc(hidden)]
+    pub fn stage_names(&self) -> Result<Vec<String>, Error> {
+        let listed = self.listed_stages()?;
+        if listed.is_empty() && is_project(self.directory()) {
+            self.clone().without_stage().known_workspaces()
+        } else {
+            Ok(listed)
+        }
+    }
+
+    /// Reads the state of every stage. Few people may read all of them, so a state that cannot be
+    /// read is only a warning.
+    #[doc(hidden)]
+    pub fn stage_statuses(&self) -> Result<Vec<StageStatus>, Error> {
+        self.trust()
+            .require_review("read the states of all stages")?;
+        let names = self.stage_names()?;
+        let stages = self.read_stages()?;
+        let workspace = if is_project(self.directory()) {
+            self.selected_workspace()?.map(|selection| selection.name)
+        } else {
+            None
+        };
+        let selected = match &stages {
+            Some(stages) => stages
+                .chosen
+                .clone()
+                .or(workspace)
+                .or(stages.default.clone()),
+            None => workspace.or(Some(DEFAULT.to_owned())),
+        };
+
+        let mut statuses = Vec::new();
+        for name in names {
+            let loader = if stages.is_some() {
+                self.in_listed_stage(&name)?
+            } else {
+                self.in_workspace(Some(&name))?
+            };
+            let state = read_state(&loader).inspect_err(|error| self.warn_unreadable(&name, error));
+            statuses.push(StageStatus {
+                is_selected: selected.as_ref() == Some(&name),
+                state: state.ok(),
+                name,
+            });
+        }
+        Ok(statuses)
+    }
+
+    fn warn_unreadable(&self, stage: &str, error: &Error) {
+        let warning = error.diagnostics.first().map(|cause| Diagnostic {
+            severity: Severity::Warning,
+            summary: format!("cannot read the stage {stage}: {}", cause.summary),
+            ..cause.clone()
+        });
+        self.reporter.warn(warning.as_slice(), &error.sources);
+    }
+}
+
+fn read_state(loader: &Loader) -> Result<StageState, Error> {
+    let state = loader.open_state()?.into_store();
+    let view = state.view()?;
+    let applies = [Operation::Apply, Operation::Destroy, Operation::Undo(0)].map(Operation::name);
+    let last_apply = view
+        .transactions()?
+        .into_iter()
+        .rfind(|transaction| applies.contains(&transaction.command.as_str()));
+    let origin = match &last_apply {
+        Some(transaction) => view.origin(TransactionId(transaction.id))?,
+        None => None,
+    };
+
+    let heads = view.heads()?;
+    let resources = heads.iter().filter(|(_, head)| head.kind == Kind::Resource);
+    Ok(StageState {
+        place: state.to_string(),
+        resources: resources.count(),
+        last_apply,
+        origin,
+    })
+}

@@ -1,0 +1,47 @@
+//! How the operator asks for a stage: with `--stage`, or with `PRAVO_STAGE`.
+
+use pravo_files::Environment;
+use pravo_specification::load::{StageChoice, StageRequest};
+
+const OPTION: &str = "--stage";
+const VARIABLE: &str = "PRAVO_STAGE";
+
+/// Which stage a command is for. Tags can choose one too.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum StageOption {
+    /// The stage in `PRAVO_STAGE`, if that is set.
+    #[default]
+    FromEnvironment,
+    /// `--stage NAME`.
+    Given(String),
+    /// One stage of a command that goes through all of them.
+    OneOfAll(String),
+    /// Not even `PRAVO_STAGE` counts.
+    Ignored,
+}
+
+impl StageOption {
+    pub(crate) fn request(&self, environment: &Environment) -> StageRequest {
+        let mut request = StageRequest::default();
+        match self {
+            Self::Given(name) | Self::OneOfAll(name) => {
+                request.required = Some(StageChoice::new(name, OPTION));
+            }
+            Self::FromEnvironment => {
+                request.fallback = environment
+                    .get(VARIABLE)
+                    .filter(|name| !name.is_empty())
+                    .map(|name| StageChoice::new(&name.to_string_lossy(), VARIABLE));
+            }
+            Self::Ignored => {}
+        }
+        request
+    }
+
+    /// The stage that the option or the environment variable names.
+    pub(crate) fn choice(&self, environment: &Environment) -> Option<StageChoice> {
+        let request = self.request(environment);
+        request.required.or(request.fallback)
+    }
+}

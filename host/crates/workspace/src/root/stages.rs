@@ -1,0 +1,147 @@
+//! Checks the choice of a stage before its state is opened.
+
+use pravo_diag::{Diagnostic, codes};
+use pravo_model::settings::StateSettings;
+use pravo_model::state::StateStore as _;
+use pravo_specification::Root;
+use pravo_specification::load::{StageChoice, Stages};
+use pravo_terraform::tree::is_project;
+
+use crate::base::blocking::blocking;
+use crate::parameters::workspaces::{self, DEFAULT, DELETE_COMMAND};
+use crate::sync::last_command;
+use crate::{Error, Loader};
+
+impl Loader {
+    /// Whether the root lists this stage, or is a Terraform project without a list that has this
+    /// workspace.
+    #[doc(hidden)]
+    pub fn has_stage(&self, name: &str) -> Result<bool, Error> {
+        let listed = self.listed_stages()?;
+        if !listed.is_empty() || !is_project(self.directory()) {
+            return Ok(listed.iter().any(|stage| stage == name));
+        }
+        let is_unknown = |one: &Diagnostic| one.code == codes::STAGE_UNKNOWN;
+        match self.clone().with_stage(name).state_settings() {
+            Err(error) if error.diagnostics.iter().any(is_unknown) => Ok(false),
+            found => found.map(|_| true),
+        }
+    }
+}
+
+/// Fails unless it is clear which stage the operator means, and `state` can be that stage's own.
+pub(super) fn check_choice(
+    loader: &Loader,
+    root: &Root,
+    state: &StateSettings,
+) -> Result<(), Error> {
+    if let Some(stages) = root.stages() {
+        require_selection(stages)?;
+        return check_separate_states(root, stages, state);
+    }
+
+    let is_project = root.project().is_some();
+    if is_project && !state.has_stage_suffix {
+        return Err(shared_state(
+            "list the workspaces in $settings.stages, or remove stage_suffix",
+        ));
+    }
+    match loader.stage_choice() {
+        // A script may pass its own `PRAVO_STAGE` on to a variable that chooses the state.
+        Some(choice) if !is_project && has_stage_tag(root, &choice.name) => Ok(()),
+        Some(choice) if !is_project => Err(Error::of(choice.without_stages())),
+        Some(choice) if choice.name == root.workspace() => {
+            require_workspace(loader, root, state, &choice)
+        }
+        _ => Ok(()),
+    }
+}
+
+fn has_stage_tag(root: &Root, name: &str) -> bool {
+    let tag = (Stages::TAG.to_owned(), Some(name.to_owned()));
+    root.tags().values.contains(&tag)
+}
+
+fn require_selection(stages: &Stages) -> Result<(), Error> {
+    if stages.selected().is_some() {
+        return Ok(());
+    }
+    let error = Diagnostic::error("stage.missing", "no stage is chosen").with_help(format!(
+        "pass --stage NAME, set PRAVO_STAGE, or add $settings.default_stage; the stages are {}",
+        stages.names.join(", ")
+    ));
+    Err(Error::of(error))
+}
+
+/// Refuses settings that certainly give all stages the same state. A state from before the root had
+/// stages could not refuse the wrong stage itself.
+fn check_separate_states(root: &Root, stages: &Stages, state: &StateSettings) -> Result<(), Error> {
+    if state.has_stage_suffix || stages.names.len() == 1 {
+        return Ok(());
+    }
+    let follows_stage = |tag: &String| {
+        tag == Stages::TAG
+            || stages.contains(tag)
+            || (tag == workspaces::TAG && root.project().is_some())
+    };
+    if root.state_tags().iter().flatten().any(follows_stage) {
+        return Ok(());
+    }
+    Err(shared_state(
+        "make the state's name depend on a field with @tag(stage); to keep this state for one \
+         stage, write stage_suffix: stage != \"NAME\"",
+    ))
+}
+
+fn shared_state(help: &str) -> Error {
+    let error = Diagnostic::error(
+        "stage.state",
+        "$settings.state has stage_suffix: false, so all stages would share one state",
+    );
+    Error::of(error.with_help(help))
+}
+
+/// Fails if a project certainly has no workspace of the chosen name, which is then probably
+/// misspelt. If a state cannot be read, the command reports that itself.
+fn require_workspace(
+    loader: &Loader,
+    root: &Root,
+    state: &StateSettings,
+    StageChoice { name, by }: &StageChoice,
+) -> Result<(), Error> {
+    if name == DEFAULT
+        || loader.purpose.allows_new_workspace
+        || workspace_exists(loader, root, state).unwrap_or(true)
+    {
+        return Ok(());
+    }
+    let error = Diagnostic::error(
+        codes::STAGE_UNKNOWN,
+        format!("{by} names the stage {name:?}, but this root has no such workspace"),
+    );
+    Err(Error::of(error.with_help(format!(
+        "pravo stages lists the workspaces; to add this one, run pravo state create --stage {name}"
+    ))))
+}
+
+/// Whether pravo or Terraform may have a state for the root's workspace.
+fn workspace_exists(loader: &Loader, root: &Root, state: &StateSettings) -> Result<bool, Error> {
+    let view = loader.store(state)?.without_warnings().view()?;
+    if last_command(&*view)?.is_some_and(|last| last.command != DELETE_COMMAND) {
+        return Ok(true);
+    }
+
+    let has_block = root
+        .project()
+        .is_some_and(|tree| tree.module.backend.is_some());
+    let backend = match loader.followed_backend()? {
+        Some(backend) if backend.is_supported() => backend,
+        None if !has_block => Default::default(),
+        // pravo cannot ask this backend. A plan refuses the empty state for the same reason.
+        _ => return Ok(true),
+    };
+    let source = loader
+        .open_backend(&backend, root.workspace())
+        .map_err(Error::of)?;
+    Ok(source.has_directory() || blocking(|| source.find())?.is_some())
+}

@@ -1,0 +1,121 @@
+//! Ties a state to its stage.
+//!
+//! An apply stores the name of a listed stage in the state, which from then on refuses every other
+//! stage. A state from before the root had stages has no name until its next apply.
+
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_model::settings::StateSettings;
+use pravo_model::state::{Annotation, AnnotationKey, StateError, StateStore as _, StateView};
+use pravo_state::State;
+use serde::{Deserialize, Serialize};
+
+use super::StateCheck;
+use crate::base::store::is_same_place;
+use crate::parameters::workspaces::{state_of, without_suffix};
+use crate::{Error, Loader};
+
+/// The stage that a state belongs to.
+#[derive(Serialize, Deserialize)]
+struct StoredStage {
+    name: String,
+}
+
+fn stored_stage(view: &dyn StateView) -> Result<Option<String>, StateError> {
+    let stored: Option<StoredStage> = AnnotationKey::Stage.read_json(view)?;
+    Ok(stored.map(|stage| stage.name))
+}
+
+/// The annotation that an apply of `stage` has to write, unless the state has it already. An apply
+/// of a root that no longer lists stages releases the state.
+pub(crate) fn annotation(
+    stage: Option<&str>,
+    view: &dyn StateView,
+) -> Result<Option<Annotation>, StateError> {
+    let stored = stage.map(|name| StoredStage {
+        name: name.to_owned(),
+    });
+    let bytes = stored.and_then(|stored| serde_json::to_vec(&stored).ok());
+    AnnotationKey::Stage.update(view, bytes)
+}
+
+/// Fails if the state belongs to another stage than `stage`.
+pub(crate) fn check(stage: &str, state: &State, view: &dyn StateView) -> Result<(), Error> {
+    match stored_stage(view)? {
+        Some(owner) if owner != stage => {
+            let owner = owner.escape_debug();
+            let error = Diagnostic::error(
+                "stage.state",
+                format!("the state {state} belongs to the stage {owner}, not to {stage}"),
+            )
+            .with_detail(format!(
+                "An apply of {stage} would change or destroy the objects of {owner}."
+            ))
+            .with_help(format!(
+                "if you mean {owner}, pass --stage {owner}; otherwise, give {stage} a state of its \
+                 own: check $settings.state, and whether this state is a copy"
+            ));
+            Err(Error::of(error))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Like [`check`], but accepts a state that cannot be read, so that it can be repaired.
+pub(crate) fn check_if_readable(stage: Option<&str>, state: &State) -> Result<(), Error> {
+    let Some(stage) = stage else {
+        return Ok(());
+    };
+    state
+        .view()
+        .map_or(Ok(()), |view| check(stage, state, &*view))
+}
+
+impl StateCheck<'_> {
+    /// The place of the state that the root used before it listed stages, if that state has records
+    /// and belongs to no other stage. The selected stage's own state is empty.
+    pub(super) fn state_from_before_stages(self) -> Option<String> {
+        let stages = self.root.stages()?;
+        let stage = stages.evaluated();
+        let settings = without_suffix(&self.settings.state, stage)?;
+
+        // The login may be limited to the stage's own state, so a failure is no evidence.
+        let state = self.loader.store(&settings).ok()?.without_warnings();
+        let view = state.view().ok()?;
+        if state.has_moved() || view.heads().ok()?.is_empty() {
+            return None;
+        }
+
+        let is_of_other_stage = match stored_stage(&*view).ok()? {
+            Some(owner) => owner != stage,
+            None => stages.names.iter().any(|other| {
+                state_of_stage(self.loader, other)
+                    .is_some_and(|other| is_same_place(&other, &settings))
+            }),
+        };
+        (!is_of_other_stage).then(|| state.to_string())
+    }
+}
+
+/// The state of a listed stage, if its settings can be evaluated.
+fn state_of_stage(loader: &Loader, stage: &str) -> Option<StateSettings> {
+    let loader = loader.in_listed_stage(stage).ok()?;
+    let root = loader.parse_sharing_tags().ok()?;
+    let settings = root.root_settings(&|_| Ok(Arc::default())).ok()?;
+    let settings = loader.follow_backend(&root, settings).ok()?;
+    Some(state_of(settings.state, stage))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn format_1_is_read_and_written() {
+        let fixture = include_str!("../../../../../tests/fixtures/stage-1.json").trim_end();
+        let stored: StoredStage = serde_json::from_str(fixture).unwrap();
+        assert_eq!(stored.name, "prod");
+        assert_eq!(serde_json::to_string(&stored).unwrap(), fixture);
+    }
+}
