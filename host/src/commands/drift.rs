@@ -127,12 +127,20 @@ async fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
 
 /// Says how to repair or to accept the drift that was found.
 fn next_steps(context: &CommandContext, arguments: &Drift) -> String {
-    let mut text = String::from(if arguments.accept {
-        "\nTo see whether your code would change the objects back, run: pravo plan"
+    let stage = context
+        .base
+        .requested_stage()
+        .map(|name| format!(" --stage {name}"))
+        .unwrap_or_default();
+    let mut text = if arguments.accept {
+        format!("\nTo see whether your code would change the objects back, run: pravo plan{stage}")
     } else {
-        "\nTo change the objects back to what your code says, run: pravo apply -refresh=all\n\
-         To keep the changes, make your code match them, and run: pravo drift --accept"
-    });
+        format!(
+            "\nTo change the objects back to what your code says, run: pravo apply \
+             -refresh=all{stage}\n\
+             To keep the changes, make your code match them, and run: pravo drift --accept{stage}"
+        )
+    };
 
     // Without the same variables, those commands could act on another state. The values are not
     // repeated, because they may be secret.
