@@ -83,6 +83,28 @@ fn errors_show_a_way_out() {
             "if it is your own package",
         ),
         (r#"p: 1, a: p == 1 ? "x" : "y""#, "no operator ?:"),
+        ("p: true, a: p ? {x: 1} : {}", "no operator ?:"),
+        ("p: true, a: p ? [1] : []", "no operator ?:"),
+        ("p: [], a: (len(p) > 0 ? 1 : 2)", "no operator ?:"),
+        (r#"p: 1, a: "\(p > 0 ? 1 : 2)""#, "no operator ?:"),
+        (r#"output "url" {}"#, "`$publish: name: value`"),
+        (
+            r#"b: "data-eng": 1, a: b.data-eng"#,
+            r#"quote it: ."data-eng""#,
+        ),
+        (
+            r#"b: "web-1": 1, a: PET & {length: b.web-1}"#,
+            r#"quote it: ."web-1""#,
+        ),
+        (r#""my-pet": PET, a: my-pet.id"#, r#"parent."my-pet""#),
+        (
+            r#"#D: n: *14 | int, a: #D & {n: "30"}"#,
+            r#""30" has the wrong type: expected int, found string"#,
+        ),
+        (
+            r#"#D: n: *14 | int, a: #D & {n: "30"}"#,
+            "write 30 without quotes",
+        ),
         ("import \"json\"", "did you mean \"encoding/json\"?"),
     ] {
         plan(&sandbox, code).exits(1).says(&[advice]);

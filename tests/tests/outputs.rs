@@ -109,3 +109,21 @@ fn a_root_whose_outputs_are_switched_off_prints_its_fields() {
         "{\"on\":false}\n"
     );
 }
+
+#[test]
+fn a_terraform_project_prints_both_kinds_of_outputs() {
+    let root = Sandbox::new();
+    root.write("main.tf", "output \"my-name\" { value = 1 }\n");
+    root.write(
+        "main.cue",
+        "package p\n$terraform: {}\n$publish: other: 2\n",
+    );
+    root.pravo("init").exits(0);
+    root.pravo("apply --auto-approve").exits(0);
+    root.pravo("output").exits(0).prints(&["my-name", "other"]);
+    assert_eq!(root.pravo("output my-name").exits(0).stdout, "1\n");
+
+    root.write("more.cue", "package p\nplain: 3\n");
+    let ran = root.pravo("output").exits(0).prints(&["my-name", "other"]);
+    assert!(!ran.stdout.contains("plain"), "{}", ran.stdout);
+}

@@ -409,7 +409,7 @@ impl<'a> Parser<'a> {
             && !self
                 .text
                 .get(..self.last_end as usize)
-                .is_some_and(|before| before.ends_with('}'))
+                .is_some_and(|before| before.ends_with(['}', '?']))
         {
             self.error_with_help(
                 start,

@@ -121,9 +121,17 @@ impl ErrorReporter<'_> {
         for branch in branches {
             let kinds = match *branch {
                 Culprit::Scalar(scalar) => self.graph.scalars.kind(scalar),
-                Culprit::Kinds(kinds) | Culprit::Expr(_, kinds) => {
+                Culprit::Kinds(kinds) => {
                     has_type = true;
                     kinds
+                }
+                // A branch that was ruled out without being evaluated has no kinds of its own.
+                Culprit::Expr(expr, kinds) => {
+                    has_type = true;
+                    match self.graph.code().expr(expr) {
+                        Expr::Kind(written) => written,
+                        _ => kinds,
+                    }
                 }
                 Culprit::Struct(_) | Culprit::List(_) => return None,
             };
