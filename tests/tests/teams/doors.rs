@@ -319,6 +319,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/registry/src/launcher.rs", 2),
             ("crates/workspace/src/init/served/source.rs", 1),
             ("crates/workspace/src/commands/served.rs", 1),
+            ("src/commands/provider/build.rs", 1),
             ("src/commands/provider/component.rs", 2),
             ("src/commands/provider/publish.rs", 1),
             ("src/commands/provider/scenarios.rs", 5),
