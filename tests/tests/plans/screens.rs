@@ -136,12 +136,14 @@ fn one_replacement_among_200_updates_is_above_the_question() {
             format!("web: n{index}: #Object & {{name: \"web\", text_01: \"{index}-{release}\"}}\n")
         });
         let services: String = services.collect();
-        format!("db: #Object & {{name: \"db\", replace_on: \"pg{release}\"}}\n{services}")
+        let db = format!("db: #Object & {{name: \"db\", replace_on: \"pg{release}\"}}");
+        format!("$settings: stages: [\"dev\", \"prod\"]\n{db}\n{services}")
     };
     let root = Root::with_guests(&resources(15));
-    root.run(APPLY);
+    root.run(&format!("{APPLY} --stage prod"));
     root.set(&resources(16));
-    assert_snapshot!(last_screen(&screen_at_question(&root, "apply")));
+    let screen = screen_at_question(&root, "apply --stage prod");
+    assert_snapshot!(last_screen(&screen));
 }
 
 #[test]
@@ -227,6 +229,7 @@ fn the_common_options_come_first() {
     let help = Sandbox::new().pravo("apply -h").exits(0).stdout;
     let options = [
         "--auto-approve",
+        "--stage ",
         "--tag ",
         "-C ",
         "--summary",

@@ -42,20 +42,17 @@ output "first" { value = data.trace_log.log.lines[0] }"#,
 }
 
 fn a_diagnostic_cannot_command_a_runner(client: &str) {
-    let Some(project) = installed(client, "leaky", &[]) else {
+    let Some(project) = installed(client, "trace", &[]) else {
         return;
     };
-    project.declare(
-        r#"provider "leaky" {
-  url   = "https://a.leaky.invalid"
-  token = "made-up-token"
-}
-resource "leaky_thing" "a" { input = "see ##vso[task.complete]" }"#,
-    );
-    project
-        .run("plan")
-        .exits(0)
-        .prints(&[r"see ##vso\u005btask.complete]"]);
+    let sources = [
+        "provider \"trace\" { log = \"../##vso[marker]\" }\ndata \"trace_log\" \"log\" {}",
+        "output \"a\" { value = provider::trace::fail(\"##vso[marker]\") }",
+    ];
+    for source in sources {
+        project.declare(source);
+        project.run("plan").exits(1).says(&[r"##vso\u005bmarker]"]);
+    }
 }
 
 fn data_sources_ephemerals_functions_and_write_only_attributes(client: &str) {

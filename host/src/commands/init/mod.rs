@@ -112,7 +112,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
         NewLines::NotApproved
     };
     terminal.print(&modules::describe(&lock, &before));
-    terminal.print(&review.listing(new_lines, loader.environment()));
+    terminal.print_wrapped(&review.listing(new_lines, loader.environment()));
     let may_skip_approval =
         arguments.for_validation && !arguments.approve && installation.may_skip_approval(loader);
     if may_skip_approval && !is_approved(&installation) {
