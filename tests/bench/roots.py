@@ -112,7 +112,7 @@ def plan_one_change(options: argparse.Namespace, is_terragrunt: bool) -> None:
         setup = [[*run_all, 'apply']]
         plan = [*run_all, 'plan', '-no-color']
     else:
-        setup = [[options.pravo, 'init', './...', '--approve'], [options.pravo, 'apply', './...', '--auto-approve']]
+        setup = [[options.pravo, 'apply', './...', '--auto-approve']]
         plan = [options.pravo, 'plan', './...']
 
     with tempfile.TemporaryDirectory() as directory, moto(pathlib.Path(directory, 'requests')) as endpoint:
@@ -128,7 +128,13 @@ def plan_one_change(options: argparse.Namespace, is_terragrunt: bool) -> None:
         environment = {
             **aws.ENVIRONMENT, 'AWS_ENDPOINT_URL': endpoint, 'AWS_ACCESS_KEY_ID': 'test', 'AWS_SECRET_ACCESS_KEY': 'test',
             'TF_CLI_CONFIG_FILE': f'{directory}/terraformrc', 'TG_NON_INTERACTIVE': 'true', 'PRAVO_SYNC_TFSTATE': 'true',
+            'PRAVO_INIT_APPROVE': 'true',
         }
+        if not is_terragrunt:
+            # Only Terraform mode sets up a backend, so that pravo works on the same states in the bucket.
+            measure.run([options.pravo, 'link', f'{directory}/bin/terraform'], directory)
+            for root in sorted(top.iterdir()):
+                measure.run([f'{directory}/bin/terraform', 'init'], root, environment)
         for command in setup:
             measure.run(command, top, environment)
 
