@@ -88,3 +88,46 @@ $settings: policies: ["../policy.cue"]"#;
         refused.says(&[error]);
     }
 }
+
+#[test]
+fn a_stage_goes_to_the_roots_that_have_it() {
+    let repository = Sandbox::new();
+    let stages = "$settings: stages: [\"dev\", \"prod\"]\nstage: string @tag(stage)\n";
+    let network = "subnet: #Data & {input: stage}\n$publish: name: subnet.output";
+    let shop = "$settings: roots: network: \"stage\": stage\n\
+                server: #Data & {input: $roots.network.name}";
+    let lab = "$settings: stages: [\"dev\"]\nbench: #Data";
+    write_cue(&repository, "network", &[], &format!("{stages}{network}"));
+    write_cue(
+        &repository,
+        "shop",
+        &["network"],
+        &format!("{stages}{shop}"),
+    );
+    write_cue(&repository, "lab", &[], lab);
+    write_cue(&repository, "dns", &[], "zone: #Data");
+    repository.pravo("init ./... --approve").exits(0);
+
+    let misspelt = repository.pravo("plan ./... --stage prd").exits(1);
+    misspelt.says(&["no root has the stage prd"]);
+    let saved = repository.pravo("plan ./... --stage prod --out all.plan");
+    saved.exits(0).says(&["lab is left out"]);
+    assert_eq!(
+        final_statuses(&repository, "apply all.plan", 0),
+        "dns:applied network:applied shop:applied"
+    );
+    assert_eq!(
+        final_statuses(&repository, "apply ./... --stage dev --auto-approve", 0),
+        "dns:unchanged lab:applied network:applied shop:applied"
+    );
+
+    // `prod` still needs the root that has no stages.
+    assert_eq!(
+        final_statuses(&repository, "destroy ./... --stage dev --auto-approve", 0),
+        "shop:applied network:applied lab:applied"
+    );
+    assert_eq!(
+        final_statuses(&repository, "plan ./... --stage prod", 0),
+        "dns:unchanged network:unchanged shop:unchanged"
+    );
+}

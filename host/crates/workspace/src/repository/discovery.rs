@@ -177,7 +177,7 @@ impl Candidate {
             .any(|name| directory.join(name).exists());
         let has_tf_files = is_project(&directory);
 
-        let parsed = parse_leniently(&root.loader);
+        let parsed = parse_leniently(&root.loader.clone().without_stage());
         let (looks_like_root, sources) = match &parsed {
             Ok(parsed) => {
                 let publishes = parsed.field_names().contains(pravo_engine::PUBLISH);

@@ -1,8 +1,9 @@
-//! Gives each root those of the command's variables that it has.
+//! Gives each root those of the command's variables that it has, and the stage if it has that.
 
 use std::collections::BTreeSet;
 
-use pravo_specification::load::TagUsage;
+use pravo_diag::{Diagnostic, codes};
+use pravo_specification::load::{Stages, TagUsage};
 
 use super::discovery::{FoundRoots, parse_leniently};
 use super::schedule::in_parallel;
@@ -16,12 +17,23 @@ use crate::{Error, Loader, VariableOption};
 pub(super) struct Share {
     pub(super) loader: Loader,
     usage: TagUsage,
+    stage: StageMatch,
 }
 
-/// Gives the roots their variables.
+/// How a root relates to the stage that the command has chosen.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum StageMatch {
+    NoneChosen,
+    HasIt,
+    HasOnlyOthers,
+    /// The root serves all stages.
+    HasNone,
+}
+
+/// Gives the roots their variables and their stage, and leaves out those of other stages.
 ///
 /// # Errors
-/// If no root has one of the variables.
+/// If no root has one of the variables, or the stage.
 pub(super) fn select(
     base: &Loader,
     roots: Vec<RepositoryRoot>,
@@ -35,15 +47,32 @@ pub(super) fn select(
     if let Some(shares) = readable {
         check_tags(base, &shares)?;
         check_project_variables(base, &shares)?;
+        check_stage(base, &shares)?;
     }
 
+    let is_one_stage = base.requested_stage().is_some() || has_stage_tag(base)?;
     let mut selected = FoundRoots::default();
     for (mut root, share) in roots.into_iter().zip(shares) {
         match share {
-            Ok(share) => root.loader = share.loader,
+            Ok(share) if share.stage == StageMatch::HasOnlyOthers => {
+                let sentence = format!("{} is left out, because it has other stages.", root.name);
+                selected.left_out.push(sentence);
+                continue;
+            }
+            Ok(share) => {
+                let has_stage = share.stage == StageMatch::HasIt || has_stage_tag(&share.loader)?;
+                if task == RepositoryTask::Destroy && is_one_stage && !has_stage {
+                    selected.left_out.push(format!(
+                        "{} is left out, because it does not belong to this stage alone.",
+                        root.name
+                    ));
+                    continue;
+                }
+                root.loader = share.loader;
+            }
             // `init` may install what the root lacks, and needs no variables for that.
             Err(_) if task == RepositoryTask::Init => {
-                root.loader = root.loader.retaining_tags(|_| false)?;
+                root.loader = root.loader.retaining_tags(|_| false)?.without_stage();
             }
             Err(error) => root.problem = Some(error),
         }
@@ -52,13 +81,45 @@ pub(super) fn select(
     Ok(selected)
 }
 
-/// Narrows the variables of a loader to those that its root, or a policy of that root, has.
+/// Whether a loader chooses a stage with `-t stage=NAME`.
+fn has_stage_tag(loader: &Loader) -> Result<bool, Error> {
+    let tags = loader.parameters.given_tags(loader.environment())?;
+    Ok(tags.values.iter().any(|(tag, _)| tag == Stages::TAG))
+}
+
+/// Narrows the variables and the stage of a loader to those that its root has.
 pub(super) fn share_of(loader: &Loader) -> Result<Share, Error> {
-    let mut loader = loader.clone();
+    let Some(stage) = loader.requested_stage() else {
+        return share_of_variables(loader.clone(), StageMatch::NoneChosen);
+    };
+    let listed = loader.listed_stages()?;
+    if listed.contains(&stage) {
+        return share_of_variables(loader.clone(), StageMatch::HasIt);
+    }
+
+    // Looking for a workspace evaluates the settings, which refuse the variables of other roots.
+    let mut share = share_of_variables(loader.clone().without_stage(), StageMatch::HasNone)?;
+    if !listed.is_empty() {
+        share.stage = StageMatch::HasOnlyOthers;
+    } else if share.loader.has_stage(&stage)? {
+        share.stage = StageMatch::HasIt;
+    }
+    if share.stage != StageMatch::HasNone {
+        share.loader.parameters.stage = loader.parameters.stage.clone();
+    }
+    Ok(share)
+}
+
+/// Narrows the variables of a loader to those that its root, or a policy of that root, has.
+fn share_of_variables(mut loader: Loader, stage: StageMatch) -> Result<Share, Error> {
     let given = loader.parameters.given_tags(loader.environment())?;
     if given.values.is_empty() && loader.parameters.variables.is_empty() {
         let usage = TagUsage::default();
-        return Ok(Share { loader, usage });
+        return Ok(Share {
+            loader,
+            usage,
+            stage,
+        });
     }
 
     let root = parse_leniently(&loader)?;
@@ -81,7 +142,25 @@ pub(super) fn share_of(loader: &Loader) -> Result<Share, Error> {
     }
 
     let loader = loader.retaining_tags(|tag| own.contains(tag) || usage.is_known(tag))?;
-    Ok(Share { loader, usage })
+    Ok(Share {
+        loader,
+        usage,
+        stage,
+    })
+}
+
+fn check_stage(base: &Loader, shares: &[&Share]) -> Result<(), Error> {
+    let is_taken = shares.iter().any(|share| share.stage == StageMatch::HasIt);
+    match base.requested_stage() {
+        Some(stage) if !is_taken => {
+            let summary = format!("no root has the stage {}", stage.escape_debug());
+            let error = Diagnostic::error(codes::STAGE_UNKNOWN, summary);
+            Err(Error::of(error.with_help(
+                "check --stage and PRAVO_STAGE; pravo -C DIR stages lists the stages of a root",
+            )))
+        }
+        _ => Ok(()),
+    }
 }
 
 fn check_tags(base: &Loader, shares: &[&Share]) -> Result<(), Error> {
