@@ -48,6 +48,11 @@ pub(super) fn run(terminal: &Terminal, arguments: &Fmt) -> Outcome {
     let mut files = Vec::new();
     for path in named {
         if path.as_os_str() == "-" {
+            if named.len() > 1 {
+                let error = Diagnostic::error("arguments", "- cannot be combined with files")
+                    .with_help("format standard input and the files with separate commands");
+                return Err(Failure::of(error));
+            }
             return format_stdin(terminal, arguments);
         }
         collect_files(path, &mut files)?;

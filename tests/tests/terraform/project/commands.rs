@@ -90,6 +90,14 @@ fn a_root_without_terraform_has_only_cue_paths() {
 }
 
 #[test]
+fn fmt_does_not_skip_files_that_are_named_with_standard_input() {
+    project("locals   {}")
+        .pravo("fmt --check main.tf -")
+        .exits(1)
+        .says(&["- cannot be combined with files"]);
+}
+
+#[test]
 fn commands_for_cue_say_so() {
     let root = project("resource \"terraform_data\" \"a\" {}");
     root.pravo("fmt -check").exits(1).says(&["add --terraform"]);
