@@ -34,7 +34,7 @@ fn one_setting_covers_every_instance_that_does_not_opt_out() {
     declare(&root, "", &inside);
     root.pravo("init --approve")
         .exits(0)
-        .prints(&["is not behind the gateway", "$settings"]);
+        .prints(&["runs without the gateway", "$settings"]);
 
     declare(&root, "", &format!("{SWITCH}{inside}"));
     let init = root

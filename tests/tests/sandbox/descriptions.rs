@@ -285,14 +285,6 @@ fn an_upgrade_that_only_drops_a_protection_is_asked_about() {
         r#"{"net": ["*.example.invalid"]}"#,
     )
     .says(&["may send requests to a.example.invalid that a list has refused until now"]);
-
-    let files = r#""fs": [{"path": "data", "access": "read"}]"#;
-    let host = r#"{"host": "api.invalid", "credential": {"bearer": {"file": "data/token"}}}"#;
-    upgrade(
-        &format!(r#"{{{files}, "net": [{host}]}}"#),
-        &format!("{{{files}}}"),
-    )
-    .says(&[r#"may read the file "data/token", and so sees a credential"#]);
 }
 
 #[test]

@@ -37,7 +37,7 @@ fn a_grant_for_the_root_includes_neither_git_nor_hidden_entries() {
     probe
         .run(INIT)
         .exits(0)
-        .prints(&["can change the scripts and build files in the root"]);
+        .prints(&["including scripts and build files that later run outside the sandbox"]);
     let refused = probe
         .run(APPLY)
         .exits(0)

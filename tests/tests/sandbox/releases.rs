@@ -55,7 +55,11 @@ fn the_log_has_the_release_of_an_apply_that_was_killed() {
     );
     probe.run(INIT).exits(0);
 
-    let mut apply = probe.command(APPLY).spawn().unwrap();
+    let mut apply = probe
+        .command(APPLY)
+        .stdout(std::process::Stdio::null())
+        .spawn()
+        .unwrap();
     let _request = listener.accept().unwrap();
     apply.kill().unwrap();
     apply.wait().unwrap();

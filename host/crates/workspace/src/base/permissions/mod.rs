@@ -14,9 +14,7 @@ mod entry;
 
 use std::collections::HashMap;
 
-use pravo_model::capability::{
-    Access, Allow, Capability, GrantPath, Grants, InstanceAllow, SecretSource,
-};
+use pravo_model::capability::{Access, Allow, Capability, Grants, InstanceAllow};
 use pravo_registry::binary::{LockedBinary, LockedGateway};
 use pravo_registry::{
     Artifact, Entry, LockFile, LockedComponent, Origin, Package, ResolvedProvider,
@@ -437,8 +435,7 @@ fn component_lines(
 }
 
 /// What a new release gains by leaving a host out of its manifest, without asking for anything. The
-/// list of that host may have limited an approved wildcard, and the file with its credential was
-/// hidden in an approved directory.
+/// list of that host may have limited an approved wildcard.
 fn lost_protections(
     old_needs: &Grants,
     needs: &Grants,
@@ -471,30 +468,6 @@ fn lost_protections(
                         format!("may send requests to {shared} that a list has refused until now");
                     lines.push(PermissionLine::new(text, false));
                 }
-            }
-        }
-
-        for source in old.terms().credential_sources() {
-            let SecretSource::File(file) = source else {
-                continue;
-            };
-            let mut kept = group
-                .grants
-                .net
-                .iter()
-                .flat_map(|host| host.terms().credential_sources());
-            let is_readable = file.parse::<GrantPath>().is_ok_and(|path| {
-                group
-                    .grants
-                    .fs
-                    .iter()
-                    .any(|grant| grant.path.contains(&path))
-            });
-            if is_readable && !kept.any(|kept| kept == source) {
-                let text = format!(
-                    "may read {source}, and so sees a credential that pravo has hidden from it until now"
-                );
-                lines.push(PermissionLine::new(text, false));
             }
         }
     }
