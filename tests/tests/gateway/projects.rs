@@ -40,8 +40,12 @@ fn one_setting_covers_every_instance_that_does_not_opt_out() {
     let init = root
         .pravo("init")
         .exits(0)
-        .prints(&["to run behind the gateway"]);
-    assert!(!init.stdout.contains("to put it there"), "{}", init.stdout);
+        .prints(&["runs behind the gateway"]);
+    assert!(
+        !init.stdout.contains("can be put behind the gateway"),
+        "{}",
+        init.stdout
+    );
 
     root.write(
         "lib/lib.cue",
