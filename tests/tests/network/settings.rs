@@ -41,6 +41,21 @@ fn output(ran: Ran) -> String {
 }
 
 #[test]
+fn a_host_is_approved_before_the_code_of_an_import_is_generated() {
+    let project = Sandbox::new();
+    project.write(
+        "trace.wasm",
+        std::fs::read(guest::component("trace")).unwrap(),
+    );
+    let bare_import = r#"thing: $t.#Resource.trace_object & {$import: "thing"}"#;
+    configure(&project, r#""one.invalid""#, FROM_LOG, bare_import);
+
+    let printed = output(run(&project, INIT, &[]).exits(0));
+    assert!(!printed.contains("has errors"), "{printed}");
+    assert!(project.read("pravo.lock").unwrap().contains("one.invalid"));
+}
+
+#[test]
 fn objects_are_held_back_when_the_host_changes() {
     for (mark, [before, after], difference) in [
         ("", [FROM_LOG; 2], r#"log: "one.invalid" -> "two.invalid""#),

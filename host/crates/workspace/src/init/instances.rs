@@ -11,6 +11,7 @@ use pravo_model::state::StateView;
 use pravo_model::{Address, Path, Value, json, specification};
 use pravo_registry::{Entry, LockFile, LockedComponent};
 
+use crate::root::UnlinkedRoot;
 use crate::{Error, LoadedRoot, Loader};
 
 /// The largest number of the specification's errors that are shown.
@@ -158,7 +159,13 @@ impl FoundInstances {
         let (mut instances, failure) = evaluation().instances_and_failure().await;
         let is_partial = failure.is_some();
         if let Some(failure) = failure {
-            report_evaluation_errors(loader, root.with_sources(failure));
+            match instances_despite_missing_attributes(loader, state, known).await {
+                Some(mut others) => {
+                    others.retain(|other| instances.iter().all(|one| one.address != other.address));
+                    instances.extend(others);
+                }
+                None => report_evaluation_errors(loader, root.with_sources(failure)),
+            }
         }
 
         // If asked to, read the data sources that the relevant settings depend on.
@@ -260,6 +267,26 @@ impl FoundInstances {
             "unless it comes from a data source, apply what it depends on; then run pravo init again"
         }
     }
+}
+
+/// Evaluates the instances as if no attribute of a resource were required. Returns `None` if the
+/// specification has other errors.
+///
+/// A resource that has nothing but `$import` gets its attributes from `plan --generate-config-out`,
+/// and that command needs the approval of the provider's hosts first.
+async fn instances_despite_missing_attributes(
+    loader: &Loader,
+    state: &dyn StateView,
+    known: Known,
+) -> Option<Vec<specification::Instance>> {
+    let unlinked = UnlinkedRoot::read_with(loader, |root| root.allow_missing_attributes()).ok()?;
+    let root = unlinked.link_unknown(loader).ok()?;
+    let front_end = root.front_end();
+    let (instances, failure) = Engine::new(&front_end, root.providers.shared())
+        .evaluation(state, known, Wanted::Nothing)
+        .instances_and_failure()
+        .await;
+    failure.is_none().then_some(instances)
 }
 
 /// Shows the errors as warnings. They must not fail `init`, because they are normal between
