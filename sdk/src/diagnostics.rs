@@ -151,12 +151,11 @@ from_errors!(
 );
 
 /// No type implements this trait. Through the implementation below, the compiler names it and shows
-/// its notes when `?` meets an error that cannot be converted.
+/// its label when `?` meets an error that cannot be converted. It shows no message or note there.
 #[doc(hidden)]
 #[diagnostic::on_unimplemented(
-    message = "`?` cannot turn `{Self}` into a provider's error",
-    note = "import `pravo_sdk::OrError`, and write `.or_error(\"What failed\")?`",
-    note = "for `anyhow::Error`, enable the feature anyhow of pravo-sdk in Cargo.toml"
+    label = "import `pravo_sdk::OrError`, and write `.or_error(\"What failed\")?`; for an \
+             `anyhow::Error`, enable the feature anyhow of pravo-sdk instead"
 )]
 pub trait ConvertibleError: Display {}
 

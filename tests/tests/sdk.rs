@@ -213,7 +213,7 @@ const MISTAKES: &[(&str, &str, &str)] = &[
     (
         "Clone",
         "struct S; fn f(e: std::char::ParseCharError) -> Result<()> { Err(e)? }",
-        "error[E0277]",
+        "and write `.or_error(",
     ),
     (
         "DataSource",

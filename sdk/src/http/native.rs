@@ -7,7 +7,7 @@ use pravo_model::capability::{Denial, Host, HttpRequest, Mutation};
 
 use super::{Cluster, Error, ErrorCode, Request, Response, Result};
 use crate::files::{self, WriteMode};
-use crate::testing::sandbox::{CallState, with_current_call, with_thread_local};
+use crate::testing::sandbox::{CallState, explain_denial, with_current_call, with_thread_local};
 
 type Handler = Box<dyn FnMut(&Request) -> Result<Response>>;
 
@@ -44,7 +44,7 @@ pub(crate) fn send(mut request: Request) -> Result<Response> {
         )
     })?;
     with_current_call(|call| check(call, &request, &host))
-        .map_err(|denial| error(ErrorCode::Denied, &denial.to_string()))?;
+        .map_err(|denial| error(ErrorCode::Denied, &explain_denial(&denial)))?;
     bounded(request.body.as_deref().unwrap_or_default())?;
     if let Some(path) = &request.body_file {
         request.body = Some(

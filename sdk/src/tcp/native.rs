@@ -9,7 +9,7 @@ use std::time::Duration;
 use pravo_model::capability::Host;
 
 use crate::http::{Error, ErrorCode, Result, Tls};
-use crate::testing::sandbox::{with_current_call, with_thread_local};
+use crate::testing::sandbox::{explain_denial, with_current_call, with_thread_local};
 
 /// The server's end of a connection in a native test. The provider's reads and writes call these
 /// methods, with decrypted bytes.
@@ -72,7 +72,8 @@ impl Stream {
                 .map(|grants| grants.grant_for(&host).cloned())
                 .transpose()
         });
-        let granted = granted.map_err(|denial| failure(&label, ErrorCode::Denied, denial))?;
+        let granted = granted
+            .map_err(|denial| failure(&label, ErrorCode::Denied, explain_denial(&denial)))?;
         let accepted =
             SERVER.with_borrow_mut(|server| server.as_mut().map(|accept| accept(name, port)));
         let accepted = accepted.ok_or_else(|| {

@@ -7,7 +7,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::thread::LocalKey;
 use std::time::Duration;
 
-use pravo_model::capability::{Grants, Mutation, Phase};
+use pravo_model::capability::{Denial, Grants, Mutation, Phase};
 use pravo_model::limits::{Exceeded, Limit, Limits};
 
 /// What a provider under test may access.
@@ -100,6 +100,29 @@ pub fn with_interrupt<T>(after: Duration, operation: impl FnOnce() -> T) -> T {
         Some(SKIPPED_TIME.get().saturating_add(after)),
         operation,
     )
+}
+
+/// Describes a denial to the provider's author. pravo's own message tells the user to extend
+/// `$allow`, whereas the author has to extend `needs`.
+pub(crate) fn explain_denial(denial: &Denial) -> String {
+    match denial {
+        Denial::NotGranted(host) => {
+            let mut entry =
+                serde_json::json!(format!("{}:{}", host.name(), host.port().unwrap_or(443)));
+            if host.terms().tcp {
+                entry = serde_json::json!({"host": entry, "tcp": true});
+            }
+            format!(
+                "{host} is not allowed for this provider; add {entry} to \"net\" in the provider's \
+                 needs, or use Lab::allow if its users have to allow the host themselves"
+            )
+        }
+        Denial::Unlisted(host, rule) => format!(
+            "this request is not listed for {host}; add {rule:?} to the host's \"requests\" in the \
+             provider's needs"
+        ),
+        _ => denial.to_string(),
+    }
 }
 
 pub(crate) fn stopping() -> bool {

@@ -59,7 +59,7 @@ fn a_lab_grants_the_configured_host_and_plays_a_dialogue() -> Result<()> {
     lab.allow(r#"{"net": ["cache.invalid:6379"]}"#)?;
     assert_fails(
         server("OK").run(|| lab.create("key", &key)),
-        r#"$allow: net: [{host: "cache.invalid:6379", tcp: true}]"#,
+        r#"add {"host":"cache.invalid:6379","tcp":true} to "net" in the provider's needs"#,
     );
     Ok(())
 }

@@ -56,7 +56,12 @@ impl Toolchain for Rust {
     }
 
     fn test(&self, project: &Project) -> Result<(), Diagnostic> {
-        CARGO.run(project.command("cargo").arg("test")).map(drop)
+        // The tests are native, so they do not need the target for components.
+        let cargo = BuildTool {
+            if_failed: "see cargo's output above",
+            ..CARGO
+        };
+        cargo.run(project.command("cargo").arg("test")).map(drop)
     }
 
     fn build(&self, project: &Project) -> Result<PathBuf, Diagnostic> {
