@@ -281,6 +281,11 @@ impl TurnQueue {
 
     /// Admits more intents and starts a commit: immediately if nothing else can join it, and
     /// otherwise after a delay.
+    ///
+    /// An intent is the note in the state that a provider is about to be called. Only one commit
+    /// runs at a time, which keeps results and intents in the order in which they were queued. The
+    /// caller holds the lock, so this must not wait, or drop a [`Turn`] or a [`CommitHold`], whose
+    /// destructors take that lock.
     fn advance(self: &Arc<Self>, inner: &mut TurnState) {
         // Expect as many calls to end before the next commit as have ended since the last one.
         // Admitting twice as many lets that number grow.
@@ -358,6 +363,10 @@ impl TurnQueue {
 
     /// Commits a batch, tells the steps about their results, and queues the steps whose intents are
     /// now durable for their turns.
+    ///
+    /// Results precede intents in the commit, because an intent may belong to a dependent of one of
+    /// those results. Results are announced only once they are durable, and before any call of this
+    /// batch can begin.
     async fn write(self: Arc<Self>, mut batch: CommitBatch) {
         let all = batch.results.iter_mut().chain(&mut batch.intents);
         let changes = all
@@ -394,6 +403,9 @@ impl TurnQueue {
 impl TurnState {
     /// Stops further calls. Steps that have an intent withdraw it, and the others are told that the
     /// run is ending.
+    ///
+    /// An intent is withdrawn by queueing the step's `undo` changes as a result. The step gets its
+    /// answer, which is "no turn", only once that result has been committed.
     fn cancel_waiting(&mut self) {
         for written in std::mem::take(&mut self.written) {
             self.open -= 1;
@@ -409,6 +421,10 @@ impl TurnState {
     }
 
     /// Handles a failed commit. Intents cannot be withdrawn either, so that is left to a recovery.
+    ///
+    /// `intents` are those of the failed commit, and their steps get the error. Steps with an
+    /// intent from an earlier commit get no turn. No provider was called for either kind, so their
+    /// `undo` changes are offered to the store for safekeeping.
     fn fail(&mut self, intents: Vec<PendingWrite>, error: &StateError, writer: &dyn StateWriter) {
         let uncalled = self.written.iter().chain(&intents);
         writer.keep(

@@ -22,6 +22,10 @@ use crate::records::{Handle, LoadRecords, Object, Record};
 /// objects that an undo could not find in the history. Returns none if the round changes nothing.
 ///
 /// `state` does not have the plan's findings yet, and `puts` are the records among those findings.
+///
+/// The [`Ledger`] says what the transaction is going to do at each address. All rounds of an apply
+/// share one ledger, so only the first change of an address keeps its prior object, and later
+/// changes only widen the extent.
 pub(super) fn annotations(
     plan: &Plan,
     puts: &[Record],
@@ -176,6 +180,10 @@ fn extent_of(change: &ResourceChange, unforced: Option<&Subject>) -> Extent {
 
 /// Returns the object that a step starts from, which is that of the `refreshed` record if the plan
 /// has read it. Returns `None` if the history of earlier transactions already has that object.
+///
+/// That is so if an earlier transaction wrote the `stored` record and the object has not drifted
+/// from it. The result is also `None` if there is no object, or if its type has changed or is
+/// unknown.
 fn prior_object(
     pool: &ProviderPool,
     stored: &Record,

@@ -202,6 +202,11 @@ async fn apply_round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
 
 /// Carries out a plan that is known not to be stale: writes its findings, runs its steps, and
 /// stores the outputs and the provider configurations.
+///
+/// Findings are the changes to records that need no provider call, such as moves and refreshed
+/// values. They are committed together with the ledger and, for a saved plan, with the mark that
+/// keeps it from being applied twice. All of that must be durable before the first step. An error
+/// in a step does not fail this function, but is returned in the result.
 async fn run_steps(
     request: &ApplyRun<'_>,
     services: &Arc<RunServices>,
@@ -491,6 +496,9 @@ fn report_imports(request: &ApplyRun<'_>) {
 
 /// The changes that store configurations which became known during the apply, and remove those that
 /// no record needs any more.
+///
+/// The plan's own configurations were already written with its findings. A displaced instance
+/// points to another location than its records, and keeps its last configuration.
 fn instance_changes(
     content: &Content,
     applier: &mut Applier<'_>,

@@ -55,6 +55,9 @@ impl PendingOutputs {
     /// Stores the outputs that the conversation has evaluated, except for those that depend on a
     /// resource that the round has not `applied`. Writes nothing if the state already has the
     /// result.
+    ///
+    /// An output that is dropped keeps its stored value. A synced state is one that follows
+    /// Terraform's, so a failed apply treats its outputs as Terraform would.
     pub(super) async fn store(
         self,
         request: &ApplyRun<'_>,

@@ -65,6 +65,9 @@ impl<'a> StateOverlay<'a> {
     }
 
     /// Notes that a record was durably written or removed.
+    ///
+    /// `None` stands for a removal. Without an open view there is nothing to remember, because the
+    /// next view will include this write.
     pub(super) fn write(&mut self, address: &Address, record: Option<Record>) {
         self.queued.remove(address);
         if self.view.is_none() {

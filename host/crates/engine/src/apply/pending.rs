@@ -22,6 +22,10 @@ pub(super) struct PendingFingerprints {
 impl PendingFingerprints {
     /// Selects the records that the plan writes without a usable fingerprint, and that no step is
     /// going to write. `key` is the state's key for fingerprints.
+    ///
+    /// A fingerprint is a keyed hash of a body, which lets a later plan skip the resource. It is
+    /// missing if the body had unknown values, and unusable if the plan had another key, as it does
+    /// when the state did not exist yet.
     pub(super) fn new(content: &Content, key: &[u8; 32]) -> Self {
         let other_key = plan_key(key) != content.key;
         // In these plans having no change does not mean that a record matches its body.

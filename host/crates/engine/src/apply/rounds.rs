@@ -74,6 +74,9 @@ impl FurtherRounds<'_> {
     /// first round has read after its steps.
     ///
     /// Fails if the reviewer declines a round, or if the rounds do not come to an end.
+    ///
+    /// The first round has already run, so counting starts at 2. Each round's `verified` replaces
+    /// the previous one, and is `None` if that round has marked no record.
     async fn run(&mut self, mut verified: Option<VerifiedRecords>) -> Result<(), Failure> {
         let mut latest = None;
         for number in 2.. {
@@ -126,6 +129,11 @@ impl FurtherRounds<'_> {
     /// unverified records that another round would not read.
     ///
     /// `verified` is `None` if the previous round has marked no record as unverified.
+    ///
+    /// There is work if the next round may read a record that is unverified, which means that a
+    /// step may have affected its object. There is also work if resources were waiting for this
+    /// round's steps. A round without steps cannot have unblocked any, so repeating it would never
+    /// end.
     fn has_work(
         &self,
         previous: &Plan,

@@ -133,6 +133,9 @@ impl Participant for Applier<'_> {
         }
     }
 
+    /// Hands a body to its step, or queues it if it is an ephemeral. A body is read back if the
+    /// front end may reject its result, as a postcondition does. Noting it in `checked` keeps a
+    /// `create_before_destroy` replacement from deleting the old object before that.
     fn on_body(&mut self, body: Box<Body>) {
         if body.is_read_back() && self.schedule.producer(&body.address).is_some() {
             self.checked.insert(body.address.clone());
@@ -274,6 +277,10 @@ impl<'a> Applier<'a> {
     }
 
     /// Runs all steps, and then checks their side effects. Errors are collected in `self.applied`.
+    ///
+    /// Everything after the steps runs even if some of them have failed. The heads with new
+    /// fingerprints are written before the objects are read again, because they date from the plan
+    /// and would overwrite what those reads store.
     pub(super) async fn run(&mut self, specification: &mut dyn Conversation) {
         self.schedule.report_progress(&*self.context.observer);
         if let Ok(ConversationEnd::Invalid(errors)) = converse(specification, self, None).await {
@@ -386,6 +393,9 @@ impl<'a> Applier<'a> {
 
     /// Takes the addresses at which no step has started out of the ledger, so that an undo leaves
     /// them alone.
+    ///
+    /// The ledger lists the transaction's changes in advance, so that all of them count as made if
+    /// the run is killed. A failed step stays listed, because it may have done part of its work.
     async fn withdraw_skipped(&mut self) -> Result<(), StateError> {
         // An earlier round may have changed the same objects.
         if self.applied.skipped.is_empty() || self.request.plan.content.follows {

@@ -228,6 +228,9 @@ impl<'a> Schedule<'a> {
     }
 
     /// Marks a step as done, and queues the steps that only it blocked.
+    ///
+    /// A barrier is a step without a task, which only orders other steps. It is done as soon as
+    /// nothing blocks it, so finishing one step may finish a chain of barriers.
     pub(super) fn finish(&mut self, id: StepId) {
         self.open = self.open_besides(id);
         if self.task(id).is_some() {
@@ -260,6 +263,9 @@ impl<'a> Schedule<'a> {
     }
 
     /// Ends a step as failed or skipped. Returns the steps that are skipped because of it.
+    ///
+    /// All pending steps that wait for it are skipped, directly or not. The numbers of open
+    /// deletions and updates stay as they are, because a failed step may yet take effect.
     pub(super) fn abort(&mut self, id: StepId, state: StepState) -> Vec<StepId> {
         self.set(id, state);
         let mut skipped = Vec::new();

@@ -99,6 +99,10 @@ pub(super) async fn check<'p>(
 
 /// Fills in the facts about the state. Returns the rebased plan, and the records whose values have
 /// changed.
+///
+/// To rebase a plan is to drop its findings about the records that other runs have written since,
+/// so that the apply does not overwrite newer ones. If there is no later run and no such record,
+/// the plan is returned as it is.
 fn gather_facts<'p>(
     facts: &mut StalenessFacts,
     plan: &'p Plan,

@@ -297,6 +297,10 @@ impl<'a> RunningStep<'a> {
     /// Waits for a turn to call the provider, and for the `intent` to be durable. Returns `false`
     /// if the run ends first. The changes in `undo` have then withdrawn the intent, if it was
     /// written.
+    ///
+    /// The permit for replanning is released first, so that other steps are prepared while this one
+    /// waits. After `true`, the caller must close the intent, unless it cannot tell the outcome of
+    /// the call.
     async fn begin(
         &mut self,
         provider: &RunningProvider,

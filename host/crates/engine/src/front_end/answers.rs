@@ -55,6 +55,9 @@ impl PendingAnswers {
 
     /// Handles a question about a function call. Returns a question about an attribute to the
     /// caller, with its owner and path.
+    ///
+    /// `None` means that the question is taken care of. Its answer is either ready, or comes once
+    /// the call from [`Self::take_calls`] has been passed to [`Self::finish_call`].
     pub(crate) fn route(&mut self, question: Question) -> Option<(QuestionId, Address, Path)> {
         match question.kind {
             QuestionKind::Attribute { owner, path } => Some((question.id, owner, path)),
@@ -259,6 +262,9 @@ pub(crate) fn expected_object(
 
 /// Builds the answer for `value`, which is the part of an object at `path`. The answer is sensitive
 /// if the schema or the paths in `sensitive` say so. Only a whole object comes with marks.
+///
+/// Marks are the paths that are hidden although the schema does not declare them sensitive. The
+/// empty path asks for the whole object, which is sensitive as soon as any secret in it is set.
 fn marked_answer(subject: &Subject, value: Value, sensitive: &[Path], path: &Path) -> MarkedAnswer {
     let is_set = |secret: &Path| value.get(secret).is_some_and(|secret| !secret.is_null());
     let holds_secret = path.steps().is_empty() && subject.sensitive(&value).iter().any(is_set);

@@ -90,6 +90,11 @@ pub(crate) enum ConversationEnd {
 pub(crate) type BatchResult = Result<Batch, Vec<Diagnostic>>;
 
 /// Runs a conversation to its end. `ahead` is a first batch that [`overlap`] has already evaluated.
+///
+/// The front end evaluates the specification in batches of events, and the participant answers its
+/// questions about objects. In a batch, `more` means that another can follow without new answers,
+/// and `done` that no further events will come. An invalid specification is an `Ok` result, and
+/// only the participant causes an `Err`.
 pub(crate) async fn converse<P: Participant>(
     conversation: &mut dyn Conversation,
     participant: &mut P,

@@ -228,6 +228,10 @@ impl<'a> Survey<'a> {
     /// Answers a question about `path` in the object of `owner` from the known objects or the
     /// records. Returns `None` if the question has to wait, because there is no record, the owner
     /// is to be fetched, or the record has to be upgraded first.
+    ///
+    /// A survey precedes a plan if its fetcher has no list of wanted addresses. It then answers
+    /// with what the plan would give, as far as the body shows that. An error is added to `errors`,
+    /// and answered as failed.
     fn recorded_answer(&mut self, owner: &Address, path: &Path) -> Option<MarkedAnswer> {
         let planned = self.planned.filter(|objects| objects.contains_key(owner));
         if let Some(objects) = planned.or(self.objects) {
@@ -323,6 +327,9 @@ impl<'a> Survey<'a> {
     /// Upgrades the records, opens the ephemerals and reads the data sources that questions are
     /// waiting for, and answers those questions. A question keeps waiting if the inputs of its
     /// owner are not known yet.
+    ///
+    /// A fetch that fails is answered from the record if the owner was only being refreshed, and as
+    /// unknown otherwise. Its errors go to the fetcher, and do not fail the survey.
     async fn fetch_waiting(&mut self) {
         let mut left = Vec::new();
         let mut errors = Vec::new();

@@ -151,6 +151,10 @@ async fn compare(request: &DriftRun<'_>) -> Result<(DriftReport, Vec<Change>), F
 
 /// Reads the objects of all records. Returns the report, and the changes that would accept what was
 /// read.
+///
+/// A location says which server and account an object is in, and imported records have none. A
+/// difference in such a record may only mean that the provider points elsewhere. So those reads are
+/// judged last, once the other reads of their provider instance have shown where it points.
 async fn compare_all(
     request: &DriftRun<'_>,
     services: &RunServices,
@@ -490,6 +494,10 @@ async fn read_object(
 }
 
 /// Adds the result of a read to the `report`, and the change that would accept it to `changes`.
+///
+/// A read without drift only updates the time of the read, the location and the volatile
+/// attributes, and keeps the fingerprint. A data source that reads the project's files is accepted,
+/// but not reported as drift.
 fn add_to_report(
     pool: &ProviderPool,
     read: FinishedRead,

@@ -183,6 +183,10 @@ fn comparable(mut body: Body) -> Body {
 
 /// Compares the configuration that an instance had in the `plan` with the one that it has `now`. A
 /// difference counts as one in credentials only if the instance still points to the same location.
+///
+/// A credential is a setting that the provider declares as one, a user name, or a setting that
+/// chooses a login. The last kind may lead to another account, so it counts only if the provider
+/// has a location to compare.
 fn compare_instances(
     planned: &Instance,
     now: &Instance,

@@ -53,6 +53,11 @@ impl Baseline {
     /// Reads the stored baseline, and updates it with what has happened to its records since.
     /// Returns `None` if an earlier release did the import, or if the moves since have been pruned
     /// from the history.
+    ///
+    /// The baseline is the other program's state as of the last import, which was the transaction
+    /// after `transaction`. Each entry gets the present address of its record, and notes whether
+    /// pravo has changed the object since. For a run without a ledger of its changes, every written
+    /// record counts as changed if the run has counted changes or has not ended.
     pub fn read(
         state: &dyn StateView,
         records: &RecordsByAddress,

@@ -183,6 +183,11 @@ impl StateMerge<'_> {
     /// Returns the addresses at which Terraform's version is taken, and adds everything that the
     /// user has to decide to the conflicts. `theirs` are the addresses at which Terraform has an
     /// entry.
+    ///
+    /// `differences` has the addresses at which Terraform's entry differs from the baseline, which
+    /// is its state at the last import. Without a baseline, nothing shows who has moved or
+    /// forgotten an object, so every undeclared one is a conflict. The caller must write nothing if
+    /// there is any conflict.
     fn decide(
         &mut self,
         differences: &BTreeMap<Address, ForeignChange<'_>>,
@@ -272,6 +277,9 @@ impl StateMerge<'_> {
     }
 
     /// Classifies what Terraform and pravo have each done at an address.
+    ///
+    /// Both sides are compared with the baseline, which is Terraform's entry at the last import.
+    /// After an export, Terraform has seen pravo's updates, so those no longer count as a change.
     fn compare(&self, address: &Address, difference: &ForeignChange<'_>) -> (Theirs, Ours) {
         let contents = |one: &Record| {
             let deposed: BTreeSet<_> = one.deposed.iter().map(|old| old.key.clone()).collect();

@@ -60,6 +60,9 @@ impl<'f> ForeignEdges<'f> {
 
     /// Builds the graph of the blocks. `placed` are the foreign records with their addresses, and
     /// the `placement` adds the edges of the specification.
+    ///
+    /// Two blocks in one strongly connected component are on a cycle, so `Self::add` leaves out the
+    /// foreign edge between them.
     pub fn among(placed: &[(&'f ForeignRecord, &Address)], placement: &Placement<'_>) -> Self {
         let mut members: BTreeMap<&str, Vec<Address>> = BTreeMap::new();
         for &(foreign, address) in placed {

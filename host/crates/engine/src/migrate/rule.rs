@@ -39,6 +39,9 @@ pub enum Winner {
 
 /// Decides whose version stays at one address. `interrupted` is the change of pravo's at that
 /// address whose outcome is not known, if there is one.
+///
+/// The arms are tried in order. Terraform's version is taken if pravo has changed nothing or both
+/// agree. Any combination that is not listed is a conflict, which the user has to resolve.
 pub fn winner(theirs: Theirs, ours: Ours, interrupted: Option<IntentAction>) -> Winner {
     match (theirs, ours, interrupted) {
         (_, Ours::Unchanged, None) | (Theirs::Equivalent, ..) => Winner::Terraform,

@@ -67,6 +67,9 @@ pub(crate) struct ObjectDescription {
 impl ObjectDescription {
     /// Describes the object with the attributes `value`. `subject` only supplies the type, and
     /// `instance` becomes [`ObjectFamily::instance`].
+    ///
+    /// A declared object comes from a body that no provider has planned, so it gets no name and no
+    /// keys. Only its configured name and its qualifiers can match it with another object.
     pub(crate) fn new(
         address: &Address,
         side: ObjectSide,

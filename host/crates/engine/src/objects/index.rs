@@ -287,6 +287,10 @@ impl ObjectIndex {
 
     /// The objects that are declared to be directly inside `object`, each with the kind of that
     /// relation.
+    ///
+    /// Containers declare their contents in four ways: by an identity that the contents name, by a
+    /// prefix of their identities, by a pattern in an attribute, or by being their server. All but
+    /// the last count only within one location. An object may be returned several times.
     pub(crate) fn contents<'i>(
         &'i self,
         object: &ObjectDescription,

@@ -17,6 +17,10 @@ pub(crate) struct Loss {
 /// Finds the addresses whose objects are meant to stay, but are removed along with the `deleted`
 /// objects. `stays` selects the objects that exist while the deletions run and are not deleted
 /// themselves. If an object is lost for several reasons, the strongest is reported.
+///
+/// The search follows contents through any number of levels, and searches each object's contents
+/// only once. Only objects that are tied directly to a deleted one keep a reason stronger than
+/// `Inside`.
 pub(crate) fn find<'i>(
     index: &'i ObjectIndex,
     deleted: impl IntoIterator<Item = &'i ObjectDescription>,

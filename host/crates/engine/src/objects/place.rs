@@ -131,6 +131,9 @@ impl ObjectPlace {
 
     /// This location, prepared for a comparison with `other`: it lacks the parts of the address in
     /// which the providers differ but which the objects' own attributes settle.
+    ///
+    /// For example, two providers may have different default regions, while both objects name their
+    /// own. `None` if this object has no location.
     fn location_next_to(&self, other: &Self) -> Option<Cow<'_, Location>> {
         let mut location = Cow::Borrowed(self.location.as_ref()?);
         for (one, another) in [(self, other), (other, self)] {

@@ -78,6 +78,9 @@ impl<Q: Clone + EncodedSize, A> Batcher<Q, A> {
 
     /// Sends a request together with any others that arrive shortly after it. The first of them
     /// makes the call.
+    ///
+    /// Every request gets its reply through its own channel, the first one too. If the first
+    /// request is dropped, the others of its batch fail as cancelled.
     async fn ask<F>(&self, type_name: &str, request: &Q, call: impl Fn(Vec<Q>) -> F) -> Called<A>
     where
         F: Future<Output = Result<Vec<Reply<A>>, ProviderFailure>>,

@@ -146,6 +146,10 @@ impl ProviderCalls<'_> {
     }
 
     /// Checks that an object lives where the provider points.
+    ///
+    /// The result has the provider's private bytes for the call, and the location to store
+    /// afterwards. Every call about an existing object must get its private bytes this way, so that
+    /// the object never reaches a provider that points elsewhere.
     pub(crate) fn admit(&mut self, handle: &Handle) -> Result<AdmittedObject, Failed> {
         self.admit_by(ProviderSite::admit, handle)
     }
@@ -337,6 +341,9 @@ impl ProviderCalls<'_> {
     }
 
     /// Reads the object. The result is null if it is gone.
+    ///
+    /// A missing object is an error instead at an address that the user has not confirmed, because
+    /// the server there may be an outdated copy.
     pub(crate) async fn read(&mut self, object: CurrentObject) -> Result<CurrentObject, Failed> {
         let admitted = self.admit(&object.handle)?;
         self.read_admitted(object, &admitted).await
@@ -483,6 +490,10 @@ impl ProviderCalls<'_> {
 
     /// Plans a resource, and decides whether it is created, updated, replaced or left alone. For a
     /// replacement, the result describes the new object.
+    ///
+    /// A null `prior` gives a create. Otherwise the provider first plans an update, and is asked
+    /// again without the prior object if that needs a replacement. The plans of Terraform's old SDK
+    /// are not checked against the configuration, because they may deviate from it.
     pub(crate) async fn plan(&mut self, input: &PlanInput<'_>) -> Result<ResourcePlan, Failed> {
         let shape = self.subject.shape();
 

@@ -157,6 +157,10 @@ impl Subject {
     /// The attributes that an upgrade of the provider has added since the record was written, so
     /// that the first read fills them in. If the state does not list the type's attributes, a new
     /// schema version or a default is the only evidence.
+    ///
+    /// `declared` are the attributes of the current schema, and the result has their dotted paths.
+    /// An attribute counts only while the record has no value for it, so that a real change is
+    /// never hidden.
     fn added_attributes(
         &self,
         declared: &[attributes::DeclaredAttribute],

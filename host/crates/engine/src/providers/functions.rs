@@ -120,6 +120,9 @@ impl FunctionCalls {
 
     /// Records the result of a call. Returns the answers to the waiting questions, and an error if
     /// the plan had a different result.
+    ///
+    /// A `result` of `None` is a failed call. A result that contradicts the plan is treated as one
+    /// too, so that no step uses it.
     pub(crate) fn done(
         &mut self,
         call: &FunctionCall,

@@ -153,6 +153,9 @@ impl ProviderInstance {
 
     /// Computes the fingerprints of a body, given what its provider's settings and login
     /// contribute.
+    ///
+    /// Returns `None` if the body has unknown values. The all-zero digest of files is a
+    /// placeholder, which only has to differ from having none.
     fn fingerprints_with(
         &self,
         (provider, login): (&[u8], Option<LoginDigest>),

@@ -257,6 +257,11 @@ impl ProviderPool {
     /// Returns the slot for a provider configuration, and adds it if there is none yet. This does
     /// not start anything. `address` is that of the instance, and `sensitive` are the secret parts
     /// of `config`.
+    ///
+    /// A `config` of `None` gives an unconfigured provider. Instances with equal configurations
+    /// share a slot, and so a running provider, unless they have confirmed addresses, which hold
+    /// for one instance only. The first caller's `address` and `sensitive` are used for the slot's
+    /// messages.
     pub(crate) fn slot(
         &self,
         binding: &ProviderBinding,
@@ -394,6 +399,10 @@ impl ProviderPool {
 
     /// Returns how the provider's location differs from `location`, if it does. The provider is
     /// started only if its account decides that.
+    ///
+    /// `Ok(None)` means that the location matches. The addresses are compared first, without a
+    /// provider. It is started to confirm a recorded account, or because the same account would
+    /// excuse another address.
     pub(crate) async fn mismatch(
         &self,
         slot: &ProviderSlot,

@@ -37,6 +37,9 @@ pub(crate) struct FingerprintInput<'a> {
 }
 
 /// Computes the fingerprint. Returns `None` if the body contains unknowns.
+///
+/// Records store the result, so any change to the order or the encoding of these parts makes every
+/// existing resource look edited.
 pub(crate) fn fingerprint(key: &[u8; 32], input: &FingerprintInput<'_>) -> Option<Fingerprint> {
     let buffer = &mut Vec::with_capacity(1024);
     let mut writer = HashWriter { buffer };
@@ -139,6 +142,9 @@ impl Fingerprints {
 
     /// Compares the fingerprint of a record with these. Also returns whether the record has the
     /// variant for an ignored difference.
+    ///
+    /// The last bytes of a fingerprint stand for the login. So the comparison is repeated with the
+    /// record's own last bytes, to tell another login from any other difference.
     pub(crate) fn compare(self, recorded: Fingerprint) -> (FingerprintMatch, bool) {
         let with_its_login = Self {
             login: self.login.and(recorded.0.last_chunk().copied()),

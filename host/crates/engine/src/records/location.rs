@@ -167,6 +167,10 @@ impl ProviderSite {
     ///
     /// The addresses are compared first, and then the accounts. If there are no accounts to
     /// compare, the logins take their place. The error describes each difference.
+    ///
+    /// A provider without a location matches everything. A recorded account passes while the
+    /// provider has not been asked for its own, so the caller must check again once it has started.
+    /// `is_detour` means that the provider uses another confirmed address of the same server.
     pub(crate) fn check(&self, recorded: &Location) -> Result<(), LocationMismatch> {
         self.check_with_any_login(recorded)?;
         let awaits_account =

@@ -150,6 +150,8 @@ impl Record {
 
     /// The [stamp](Self::stamp) that this record would have if it were unverified, or if it were
     /// not.
+    ///
+    /// Plan files store stamps, so a change to what is hashed here makes saved plans stale.
     pub(crate) fn stamp_as(&self, is_unverified: bool) -> [u8; 16] {
         let mut hasher = blake3::Hasher::new();
         let mut part = |bytes: &[u8]| {

@@ -41,6 +41,11 @@ pub(super) fn since(
 
 /// Returns the changes that one transaction has made to existing objects. They come from its
 /// ledger, or are guessed from the history if the ledger does not list them.
+///
+/// The ledger is the list in which an apply notes what it changes, under the addresses of that
+/// time. An extent says which attributes have changed, and `Whole` stands for a deletion. Each
+/// alteration has the present address, and the object from just before the step if the apply has
+/// kept it.
 fn of_transaction(
     state: &dyn StateView,
     run: &TransactionRecord,
@@ -140,6 +145,10 @@ fn guess(before: Record, after: Option<&Record>) -> Option<Alteration> {
 /// Returns the record with the alterations taken back, and how much of its object they cover, or
 /// `None` if there are no alterations. Everything else stays as it is in `current`, which may have
 /// been refreshed since.
+///
+/// The alterations must be oldest first, and are taken back from the newest. If one cannot be
+/// combined with the later object, because that is missing or has another schema, the earlier
+/// object is used whole.
 pub(super) fn revert(
     alterations: Vec<Alteration>,
     current: Option<&Record>,

@@ -56,6 +56,10 @@ impl Turnover {
 
     /// For a transaction without a ledger, the reason for all its gains and the reason for all its
     /// losses, if its command or its counts allow only one.
+    ///
+    /// `Appeared` and `Disappeared` mean that the reason is not known. An undo destroys what was
+    /// created and creates what was destroyed, so `Created` and `Destroyed` are returned only if
+    /// the command or the counts leave no doubt.
     fn reasons(&self, run: &TransactionRecord) -> (ObjectEvent, ObjectEvent) {
         match StateCommand::of(run) {
             Some(StateCommand::Remove) => return (ObjectEvent::Appeared, ObjectEvent::Forgotten),
@@ -102,6 +106,10 @@ impl Turnover {
 
 /// Returns how each address has gained and lost objects in the transactions `after` the given one.
 /// The events are in order, and are listed under the current address of each record.
+///
+/// The ledger is the list in which an apply notes what it creates, imports and forgets. Callers
+/// rely on gains and losses alternating at an address, so an import in place of another object adds
+/// both a loss and a gain. An ordinary replacement adds no event.
 pub(super) fn since(
     state: &dyn StateView,
     after: TransactionId,

@@ -27,6 +27,11 @@ impl Undo {
     ///
     /// Every record starts out in `departures.keep`, and leaves it only once the plan is to deal
     /// with it.
+    ///
+    /// The undo is planned like a specification. So a record that leaves `keep` is restored if it
+    /// has got a body, forgotten if it is in `departures.forget`, and destroyed otherwise. Deleted
+    /// objects, forgotten records and moves come after the loop, because they depend on which
+    /// records stay.
     pub(super) fn read_history(
         &mut self,
         state: &dyn StateView,
@@ -271,6 +276,10 @@ impl Undo {
     }
 
     /// Adds the body that leads back to an earlier record, or returns why there is none.
+    ///
+    /// `extent` says which attributes the undone transactions have changed. The others are ignored,
+    /// so that the undo keeps what somebody else has set since. `current` is `None` if the object
+    /// has to be created again.
     fn revert(
         &mut self,
         earlier: &Record,

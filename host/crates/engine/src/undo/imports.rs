@@ -103,6 +103,10 @@ impl Undo {
     /// Arranges for an `imported` object to be forgotten, after restoring it if it is gone or its
     /// configuration has `changed` since the import. Returns `None` if the object cannot be
     /// restored.
+    ///
+    /// `current` is `None` if the object is gone, and `changed` is `None` if pravo has not changed
+    /// it. An object that needs no restoring is forgotten at once. Any other gets a body, and is
+    /// forgotten only after the last round, since its steps still need the record.
     pub(super) fn undo_import(
         &mut self,
         imported: &Record,

@@ -77,6 +77,11 @@ impl RestoreCandidates {
 impl Undo {
     /// Arranges for the old record of an address to be written back without a provider, if it is
     /// its own object or was only forgotten. Returns whether that takes care of the address.
+    ///
+    /// A record is its own object if nothing exists outside the state, as with a random password. A
+    /// forgotten record returns only if the specification declares it, and is merely queued here,
+    /// because another record may have its object by now. With `false`, the caller has to choose
+    /// another remedy.
     pub(super) fn restore_record(
         &mut self,
         state: &dyn StateView,

@@ -21,6 +21,10 @@ pub(super) enum Remedy {
 ///
 /// `existed` says whether the address had an object before the events, and `exists` whether it has
 /// one now.
+///
+/// The arms are tried in order, and the doubtful histories come first. An object is destroyed only
+/// if it is known to have been created, and restored only if the earlier one cannot still exist
+/// without a record.
 pub(super) fn choose(
     address: &Address,
     existed: bool,

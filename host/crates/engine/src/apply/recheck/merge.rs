@@ -6,6 +6,10 @@ use pravo_model::{Type, Value};
 
 /// Returns `recorded` with the changes from `before` to `after`. A value that had already drifted
 /// stays as recorded, so that it is still reported as drift.
+///
+/// `before` and `after` were read around the steps that alter the object. Objects are merged by
+/// attribute and sets by element. Any other value that has both drifted and changed keeps its
+/// recorded value.
 pub(in crate::apply) fn merge(
     kind: &Type,
     recorded: &Value,

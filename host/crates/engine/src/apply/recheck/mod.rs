@@ -95,6 +95,10 @@ impl RecheckPlan {
     }
 
     /// Reads the objects that a step alters, unless an earlier step has done so.
+    ///
+    /// A step alters another resource's object if that object reflects it, as a role shows an
+    /// attached policy. Await this before the step's own call, because the first read is the
+    /// baseline that separates the step's effect from earlier drift.
     pub(super) async fn before_step(&self, context: &StepContext, job: &StepJob) {
         if job.work == Work::Invoke {
             return;

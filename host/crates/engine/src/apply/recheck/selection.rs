@@ -21,6 +21,10 @@ use crate::records::{Head, LastRead, LoadRecords, Record};
 
 /// Finds what the steps of a plan may affect. Also returns the changes that mark those records.
 /// `state` must already include the plan's moves and findings.
+///
+/// The objects that are due are marked as unverified, and the suspects, which no declaration ties
+/// to a change, as suspect. Commit the marks before the first step, so that the next plan reads
+/// these objects even if this run is killed.
 pub(in crate::apply) fn select(
     content: &Content,
     state: &dyn StateView,
@@ -352,6 +356,10 @@ impl<'c> RoundChanges<'c> {
 
     /// Adds to `recheck` the objects that these changes are declared to alter, and notes which
     /// steps have to read them first.
+    ///
+    /// A step alters an object that reflects its own, as a role shows an attached policy. All steps
+    /// that alter one object share one [`AlteredObject`], so it is read only once, before the first
+    /// of them. An object that this round creates gets no record there, and needs no such read.
     fn add_alterations(
         &self,
         recheck: &mut RecheckPlan,

@@ -31,6 +31,10 @@ pub(super) struct UncommittedStep {
 impl Applier<'_> {
     /// Waits for a job to end, for a result to become durable, or for an interrupt. Returns `false`
     /// if there is neither a job nor such a result.
+    ///
+    /// This first releases the holds that delay the next commit, since the steps that could join
+    /// that commit have been started and have their own copies. Keeping them while waiting would
+    /// delay every commit.
     pub(super) async fn wait_for_progress(&mut self) -> bool {
         self.holds.clear();
         self.notice_interrupt();
@@ -67,6 +71,10 @@ impl Applier<'_> {
     }
 
     /// Accounts for the commit of the oldest uncommitted result.
+    ///
+    /// Results become durable in the order in which they were queued, so `written` must come from
+    /// the receipt at the front of `uncommitted`. The step's dependents were already released, but
+    /// the step is counted only now.
     fn confirm_commit(&mut self, written: Result<(), StateError>) {
         let Some(UncommittedStep {
             step,
@@ -145,6 +153,11 @@ impl Applier<'_> {
 
     /// Takes over the result of a step: updates the current records, answers the questions about
     /// its object, and releases or skips the steps that depend on it.
+    ///
+    /// `record` is `None` if the step has left the record alone, and `Some(None)` if it has removed
+    /// it. A failed step may have written a record too, so that is handled first. With `queued`,
+    /// the result may not be durable yet: the dependents are released now, and
+    /// [`Self::confirm_commit`] counts the step later.
     fn finish_step(&mut self, finished: StepResult) {
         let StepResult {
             step,
@@ -248,6 +261,10 @@ impl Applier<'_> {
 
     /// Ends a step in `state`, and skips the steps that wait for it. The skipped addresses are
     /// reported with `cause` as the reason. Returns the step followed by the skipped steps.
+    ///
+    /// Questions about the objects that these steps would have produced are answered as failed, and
+    /// the ephemerals that waited for them are looked at again. Otherwise the evaluation would wait
+    /// for them forever.
     pub(super) fn abort_because(
         &mut self,
         step: StepId,

@@ -55,6 +55,8 @@ struct UnexpectedChanges {
 impl Applier<'_> {
     /// Reads the objects that the steps may have affected, then those that any unexpected change
     /// may have affected in turn, and so on. Warns about the unexpected changes.
+    ///
+    /// The loop ends because an address that has been attempted is never returned as due again.
     pub(super) async fn recheck(&mut self) -> Result<(), Diagnostic> {
         let mut due = self.context.recheck.due.clone();
         let mut surprises = UnexpectedChanges::default();
@@ -219,6 +221,11 @@ struct RecheckRead<'a> {
 
 impl RecheckRead<'_> {
     /// Reads the object of `record` and compares the two. Returns `None` if the read fails.
+    ///
+    /// A read that is due only because steps have altered the object, as attaching a policy alters
+    /// a role, records just what those steps did. It never reports an unexpected change, and clears
+    /// the mark even if the read fails. For any other read, a difference is harmless if the
+    /// provider would plan no change for it.
     async fn read(&self, mut record: Record) -> Option<RecheckOutcome> {
         let Self {
             subject, reasons, ..

@@ -22,6 +22,10 @@ const HELP: &str = "pravo has stopped before destroying what it could not create
 impl Applier<'_> {
     /// Fails if `step` replaces an object and the service would refuse the new object. Asks the
     /// provider only if the plan could not make a dry run.
+    ///
+    /// A dry run has the service check a change without making it. This returns `Ok` whenever there
+    /// is nothing to check with, such as an unknown provider configuration or no recorded object of
+    /// this type. It must run before the old object is deleted.
     pub(super) async fn rehearse(&self, step: StepId, body: &Body) -> Result<(), Diagnostic> {
         let pool = &self.context.pool;
         if !self.schedule.is_recreation(step) {

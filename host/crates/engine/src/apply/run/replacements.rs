@@ -37,6 +37,10 @@ impl Applier<'_> {
     /// Before the first step, compares the bodies that replacements need with what the plan knew,
     /// and fails the steps that could not succeed. `is_evaluated` means that no further body will
     /// come.
+    ///
+    /// The body of a step that waits for other results is previewed from the planned objects. If
+    /// that gives none either, the step passes, and [`Self::check_late_body`] checks it later.
+    /// Emptying `unchecked` is what allows steps to start.
     pub(super) async fn check_replacements(&mut self, is_evaluated: bool) {
         let steps = std::mem::take(&mut self.unchecked);
         let awaited: HashSet<&Address> = steps
@@ -80,6 +84,10 @@ impl Applier<'_> {
     }
 
     /// Compares a body that has arrived after the first step, but before its object's deletion.
+    ///
+    /// This does nothing while `unchecked` has steps, because [`Self::check_replacements`] is still
+    /// to come. If the body differs from the plan, the step fails and its deletion is skipped, so
+    /// that the old object survives.
     pub(super) fn check_late_body(&mut self, step: StepId, body: &Body) {
         let is_pending = |step| self.schedule.state(step).is_pending();
         if self.unchecked.is_empty()

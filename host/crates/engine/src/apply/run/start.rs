@@ -144,6 +144,10 @@ impl Applier<'_> {
 
     /// Takes the next step to start from the schedule. Steps without a dry run are postponed until
     /// the other steps have had their chance.
+    ///
+    /// A step without a dry run may block until another object exists, while it occupies one of the
+    /// limited turns to call a provider. So it starts only if no ordinary step is queued or parked
+    /// and a turn is free, or if no job is running at all.
     fn next_step(&mut self) -> Option<StepId> {
         while let Some(step) = self.schedule.pop() {
             if !self
@@ -168,6 +172,10 @@ impl Applier<'_> {
 
     /// Starts queued steps until enough jobs are running. A step that still lacks something is
     /// parked until the address that it awaits is woken.
+    ///
+    /// Steps for one address never overlap. The deletion that ends a `create_before_destroy`
+    /// replacement also waits while the front end may still reject the new object, as a
+    /// postcondition does. [`Self::release_retirements`] ends that wait.
     fn start_steps(&mut self) {
         while self.jobs.len() < self.context.parallelism.saturating_mul(JOBS_PER_CALL)
             && let Some(step) = self.next_step()
@@ -218,6 +226,9 @@ impl Applier<'_> {
     }
 
     /// Builds the job for a create, an update, a read or an action, once its body has arrived.
+    ///
+    /// The body is taken out of `bodies`, except for that of an action. The job gets the record as
+    /// it is now, which includes the results of earlier steps that are not durable yet.
     fn job_with_body(
         &mut self,
         step: StepId,

@@ -111,6 +111,10 @@ fn any_change(facts: &StalenessFacts) -> Option<StaleReason> {
 }
 
 /// A plan is stale if a record that it has loaded no longer provides what the plan needs from it.
+///
+/// A data source or an unchanged resource whose values were only read may be gone or differ,
+/// because the bodies are then compared separately. A record that another run has newly marked as
+/// unverified meets no stronger need, since its object may no longer match it.
 fn unmet_need(LoadedRecord { address, need, now }: &LoadedRecord) -> Option<StaleReason> {
     let Some(now) = now else {
         let is_needed = !matches!(need, Need::Values | Need::Nothing);

@@ -24,6 +24,10 @@ pub(super) struct LaterRuns {
 
 impl LaterRuns {
     /// Reads the transactions that came after the plan. Returns `None` if there are none.
+    ///
+    /// It also returns `None` for a further round of an apply, and for an unsaved plan that does
+    /// not name its last transaction. `is_pruned` is set if the history has a gap after the plan,
+    /// which makes the plan stale.
     pub(super) fn read(
         content: &Content,
         state: &dyn StateView,
@@ -72,6 +76,11 @@ impl LaterRuns {
     }
 
     /// Adds what one transaction has done to `self.runs`. `code` is the digest of the plan's code.
+    ///
+    /// The ledger is the note in which an apply lists what it changes and which code it applies.
+    /// Commands such as `state rm`, Terraform and earlier releases leave none or only a part, so
+    /// the rest is derived from the records. A run counts as other code unless it is shown to be
+    /// this code or a command.
     fn add(
         &mut self,
         transaction: &TransactionRecord,
@@ -111,6 +120,12 @@ impl LaterRuns {
 
     /// Finds out what a transaction has changed if it has no ledger. Every resource whose record it
     /// has written counts as changed.
+    ///
+    /// A ledger is the list of changes that an apply stores about itself. The run counts as
+    /// [`RunSource::Command`], which only edits the state, if it reports no steps and is neither an
+    /// apply nor an import of Terraform's state. That import stands for a `terraform apply`, so it
+    /// keeps the default, `OtherCode`, for which the rules about stale plans are stricter. The
+    /// caller fills in the rest of the [`LaterRun`].
     fn without_ledger(
         &self,
         transaction: &TransactionRecord,

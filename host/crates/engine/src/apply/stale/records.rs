@@ -27,6 +27,11 @@ pub(super) struct RecordComparison<'c> {
 ///
 /// `puts` are the records as the plan has refreshed them. `later` is `None` if no run came after
 /// the plan.
+///
+/// A stamp is a hash of a record, and a need says how much of the record must still hold. Older
+/// plan files have no needs, and then need all of it. Nothing is refused here: `decide` judges
+/// `loaded`, the findings about `superseded` records are dropped, and `changed` records make the
+/// apply evaluate the bodies again.
 pub(super) fn compare<'c>(
     content: &'c Content,
     puts: &[Record],

@@ -21,6 +21,10 @@ use crate::providers::pool::ProviderPool;
 use crate::run::failure::Failure;
 
 /// Compares the changes of the rebased plan with what its code asks for now.
+///
+/// A plan is rebased by dropping its findings about the records that other runs have written since.
+/// Bodies are compared by their digests, and the first difference is returned. A change without a
+/// planned digest, as in older plan files, is not compared.
 pub(super) async fn evaluate(
     engine: &Engine<'_>,
     plan: &Plan,

@@ -144,6 +144,10 @@ impl RunningStep<'_> {
     ///
     /// Returns an error if the call has ended without a reply, so that the outcome is unknown. The
     /// caller must then leave the intent open.
+    ///
+    /// `(None, true)` means that there is no object to record, and the caller closes the intent.
+    /// That includes a provider that was unavailable. A failed change may still come with an
+    /// object, which the caller has to record. A result of `(None, false)` never occurs.
     pub(super) fn check_reply(
         &mut self,
         provider: &RunningProvider,

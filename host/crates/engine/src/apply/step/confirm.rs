@@ -21,6 +21,10 @@ impl RunningStep<'_> {
     /// Records the `result` of a create or an update in the record `base`. A result that deviates
     /// from its plan, or that has read unplanned files, gets its fingerprint only once a further
     /// plan has confirmed it.
+    ///
+    /// The fingerprint is what lets later plans skip the resource, so it must not be stored for an
+    /// object that may not match its body. Only types of Terraform's old SDK can deviate without
+    /// failing the step.
     pub(super) async fn record_applied(
         &mut self,
         provider: &RunningProvider,

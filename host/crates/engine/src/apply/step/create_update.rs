@@ -37,6 +37,10 @@ impl RunningStep<'_> {
     }
 
     /// The record for the new object, without the object itself.
+    ///
+    /// It keeps the deposed objects, which are old objects that a replacement has not deleted yet.
+    /// A record has one set of dependencies for all its objects, so their former dependencies stay
+    /// until they are gone.
     fn new_record(&self, body: &Body) -> Record {
         let target = &self.job.target;
         let deposed = self
@@ -74,6 +78,10 @@ impl RunningStep<'_> {
 
     /// The `last_read` for a record that is written now. An update does not count as a read, and a
     /// step that is still to come may change the object again.
+    ///
+    /// `Unverified` and `Suspect` have the object read after the steps, or else by the next plan.
+    /// `Unverified` is the stronger mark, so it is tested first. `Assumed` means that pravo has
+    /// never read the object, which stays true after an update.
     fn last_read(&self, record: &Record, failed: bool) -> LastRead {
         let job = self.job;
         let before_update = match &job.record {
@@ -183,6 +191,11 @@ impl RunningStep<'_> {
 
     /// Creates the step's object: plans it again, writes the intent, calls the provider and records
     /// the result.
+    ///
+    /// The intent is a durable note that the provider is about to be called, from which the next
+    /// run recovers after a kill. Every check that can refuse the create comes before it.
+    /// Afterwards, the intent is closed only if the outcome is known, and stays open if an object
+    /// may exist that is not recorded.
     pub(super) async fn create(&mut self) -> Result<StepOutcome, Failed> {
         let job = self.job;
         let provider = self
@@ -404,6 +417,11 @@ impl RunningStep<'_> {
 
     /// Updates the step's object: plans the update again, writes the intent, calls the provider and
     /// records the result.
+    ///
+    /// The intent is a durable note that the provider is about to be called, so every check that
+    /// can refuse the update comes before it. After a failure, the record loses its fingerprint, so
+    /// that the next plan does not skip the resource. If the call ends without a reply, the intent
+    /// stays open.
     pub(super) async fn update(&mut self) -> Result<StepOutcome, Failed> {
         let job = self.job;
         let Some((record, object)) = job

@@ -88,6 +88,10 @@ impl RunningStep<'_> {
     }
 
     /// Deletes the deposed object with this `key`, if the record still has it.
+    ///
+    /// A deposed object is an old one that a `create_before_destroy` replacement has yet to delete.
+    /// If it turns out to be the same real object as the current one, it is only dropped from the
+    /// record.
     pub(super) async fn delete_deposed(
         &mut self,
         key: &str,
@@ -196,6 +200,9 @@ impl RunningStep<'_> {
     /// `key` is set if the object is a deposed one. `rest` is the record without the object, or
     /// `None` if nothing remains of the record. `kept` builds the record from whatever a failed
     /// deletion leaves.
+    ///
+    /// The intent is a durable note that the deletion has begun. Every path closes it except a call
+    /// without a reply, after which the next run has to find out whether the object still exists.
     #[expect(
         clippy::too_many_arguments,
         reason = "the parts of a delete that differ between current and deposed objects"

@@ -15,6 +15,12 @@ use crate::records::Record;
 use crate::run::failure::state_diagnostic;
 
 /// Imports the job's object again if its record is incomplete, and stores the result.
+///
+/// A record is incomplete if a saved plan has imported it and left its secrets out of the plan
+/// file. The first step for its address fetches them, before changing the object, and also keeps
+/// the object for an undo. The address leaves `incomplete_imports` at once, because a later step
+/// would find the changed object. Without a record, an object or an identity there is nothing to
+/// import, and the step goes on as it is.
 pub(super) async fn complete(
     context: &StepContext,
     job: &mut StepJob,
@@ -46,6 +52,8 @@ pub(super) async fn complete(
         diagnostics: &mut reported,
     };
     let imported = async {
+        // The handle has the object's location and the provider's private bytes. Refuse to import
+        // from another location, where the same ID could name a different object.
         calls.admit(&old.handle)?;
         let value = calls.import(&ImportKey::Id(id)).await?.value;
         let object = job.subject.store(

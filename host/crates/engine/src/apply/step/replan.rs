@@ -45,6 +45,9 @@ impl<'a> RunningStep<'a> {
 
     /// Returns the provider's original plan and the complete configuration, if the inputs of that
     /// plan are unchanged.
+    ///
+    /// The inputs are compared by a digest, which the plan has only if they were wholly known and
+    /// had no write-only values or local files. `None` means that the provider has to plan again.
     fn reusable_plan(
         &self,
         prior: &Value,
@@ -89,6 +92,10 @@ impl<'a> RunningStep<'a> {
 
     /// Plans the step again with the values that are known now. Returns the new plan and the
     /// complete configuration. Fails if the new plan contradicts the one that was shown.
+    ///
+    /// A null `prior` stands for a create. The new plan may fill in what was unknown, and may find
+    /// nothing left to do. It must not change a known value, need a replacement, or take over more
+    /// from others than was shown.
     pub(super) async fn replan(
         &mut self,
         provider: &RunningProvider,
@@ -174,6 +181,10 @@ impl<'a> RunningStep<'a> {
 
     /// Refuses to take over more than the plan showed. If the plan could not find that out,
     /// `--force-conflicts` covers every field.
+    ///
+    /// Providers report what they would take over as warnings at agreed attributes: fields that
+    /// another manager has set, or an object that already exists. Those warnings must already be
+    /// among the step's diagnostics. An existing object is always refused here.
     fn check_consent(&mut self, planned: &Value) -> Result<(), Failed> {
         let subject = &self.job.subject;
         let shown = &self.job.target.after;

@@ -123,6 +123,10 @@ impl<'a> ConfigSearch<'a> {
     }
 
     /// Removes the members without which both this object and a new one would be the same.
+    ///
+    /// Members are the optional attributes and blocks in `kept`, and `best` is how far the
+    /// configuration is from the object so far. Leaving out a computed member never changes an
+    /// existing object, so it is removed only if the plan for a new object stays the same too.
     async fn shorten(&mut self, source: &Value, mut best: Distance) {
         let mut config = self.config(source);
         let mut created = self.plan_create(&config).await;

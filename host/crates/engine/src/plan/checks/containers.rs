@@ -31,6 +31,10 @@ pub(crate) fn deletes_any(draft: &DraftPlan<'_>) -> bool {
 
 /// Refuses to delete a container whose contents are to stay. Also finds the providers' warnings
 /// about contents whose deletion the plan shows anyway.
+///
+/// A container lists its contents by a pattern of identities, or else its provider names them in
+/// warnings. A successor is a resource that creates the same container again. Existing contents are
+/// lost even then, unless the plan deletes them too.
 pub(crate) fn check(draft: &DraftPlan<'_>, language: Language) -> ContainerFindings {
     let DraftPlan { graph, objects, .. } = draft;
     let warned = warned_paths(draft);

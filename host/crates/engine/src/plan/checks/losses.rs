@@ -33,6 +33,10 @@ pub(crate) fn find(draft: &DraftPlan<'_>, actions: &[PlannedAction]) -> BTreeMap
 
 /// Refuses the losses that nobody can want or that `prevent_destroy` forbids, and warns about the
 /// rest.
+///
+/// A loss is an object that is meant to stay, but goes with one that the plan deletes.
+/// `report.losses` must already be filled in. The arms are tried in order, so each loss gets only
+/// the first finding that applies.
 pub(crate) fn check(draft: &DraftPlan<'_>, language: Language) -> Vec<Diagnostic> {
     let mut findings = Vec::new();
     let mut listed = BTreeMap::<_, Vec<_>>::new();

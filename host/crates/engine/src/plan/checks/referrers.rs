@@ -45,6 +45,10 @@ impl Referrers {
 }
 
 /// Finds the resources in services that refer to an object which `actions` update or delete.
+///
+/// The apply reads these resources after its steps, in case the change has affected them. A
+/// resource whose code no longer mentions a deleted object counts too, if its record still holds
+/// that object's name or ID.
 pub(crate) fn find(
     draft: &DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
@@ -179,6 +183,9 @@ impl<'g> AddressSet<'g> {
     }
 
     /// Whether any of `dependencies` is in this set. The answer for each junction is cached.
+    ///
+    /// A junction is a large set of dependencies that many nodes share, and consists of two halves.
+    /// The cache is valid only as long as `addresses` stays the same.
     pub(crate) fn intersects(&mut self, dependencies: &Dependencies) -> bool {
         match dependencies.parts() {
             Parts::Addresses(addresses) => addresses.iter().any(|one| self.addresses.contains(one)),

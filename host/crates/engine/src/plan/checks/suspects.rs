@@ -22,6 +22,9 @@ use crate::secrets::marks;
 /// The addresses that the apply has to read after its steps: objects that providers with unknown
 /// effects write, objects that refer to a new object, and objects that have the type of one that
 /// such a provider deletes and refer to the same instance.
+///
+/// A provider has unknown effects if it was written for Terraform and none of its types declares a
+/// relation. Only resources in services count.
 pub(crate) fn find(
     draft: &DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,

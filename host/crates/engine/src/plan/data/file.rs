@@ -94,6 +94,9 @@ impl Junctions {
 
     /// Moves the large sets of addresses out of the content. Returns pairs of a position in
     /// [`Content::dependencies_mut`] and the index of the junction that was there.
+    ///
+    /// A junction is a large set that many records share, and is written only once. It is replaced
+    /// with an empty set here, and [`put_back`] restores it when the file is read.
     fn take(&mut self, content: &mut Content) -> Vec<(usize, usize)> {
         let mut shared = Vec::new();
         for (at, dependencies) in content.dependencies_mut().into_iter().enumerate() {

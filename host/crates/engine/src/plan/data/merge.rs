@@ -108,6 +108,10 @@ impl Ancestor {
 
     /// Merges one value, part by part if the shapes allow it. `stored` is what other runs have
     /// left, and `evaluated` is the result of this apply. `None` stands for no value.
+    ///
+    /// `self` has hashes of the value as the plan found it and as it planned it. Conflicts must
+    /// have been ruled out before, so a part that the plan changes always takes the evaluated
+    /// value.
     fn merged(
         &self,
         key: &[u8; 32],

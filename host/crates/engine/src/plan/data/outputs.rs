@@ -44,6 +44,9 @@ pub(crate) struct PlannedOutputs {
 
 /// Evaluates the outputs of a Terraform project and compares them with the stored ones. Returns
 /// `None` if the plan leaves the outputs alone.
+///
+/// The apply evaluates the outputs again, so the result holds only what is shown and what is needed
+/// to detect and merge the changes of other runs. Only the first round of an apply shows changes.
 pub(crate) fn plan(
     content: &Content,
     mode: PlanMode<'_>,
@@ -190,6 +193,10 @@ impl PlannedOutputs {
 
     /// Combines the outputs of the apply with those that other runs have stored since the plan.
     /// `key` is that of the state.
+    ///
+    /// The ancestor has hashes of the outputs as the plan found them, and without one `evaluated`
+    /// wins. An output that is still unknown keeps its stored value, or is left out if it has none.
+    /// An output is sensitive if either side says so.
     pub(crate) fn merged(
         &self,
         key: &[u8; 32],

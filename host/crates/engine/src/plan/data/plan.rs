@@ -523,6 +523,9 @@ impl Content {
 
     /// Every set of dependencies in the content. Plan files refer to a set by its position in this
     /// list.
+    ///
+    /// The order is therefore part of the file format. Changing it would give the sets in existing
+    /// plan files to the wrong records.
     pub(crate) fn dependencies_mut(&mut self) -> Vec<&mut Dependencies> {
         let puts = self
             .puts

@@ -140,6 +140,10 @@ impl Provenance {
 
     /// Checks that the state at `place` is the one that the plan was made from.
     ///
+    /// A state is identified by its project ID together with its place, because a copy has the same
+    /// ID. Another place is accepted only if the state has been moved since the plan. A plan that
+    /// was made before there was a state has only the place to go by.
+    ///
     /// # Errors
     /// If it is a different one, or cannot be read.
     pub fn check_state(&self, state: &dyn StateView, place: &Place) -> Result<(), Failure> {

@@ -48,6 +48,10 @@ pub(crate) struct TargetSelection<'a> {
 /// Computes the addresses that the `named` targets and excludes select. `needed` is what each
 /// address needs in order to be planned, and `edges` also has the dependencies in the state. A
 /// target does not select what it only used to depend on.
+///
+/// Without targets, everything is selected. A target brings its dependencies and an exclude takes
+/// its dependents out, and in a destroy it is the other way round. Excludes are applied last, so
+/// they win.
 pub(crate) fn scope(
     needed: &EdgesByAddress,
     edges: &EdgesByAddress,

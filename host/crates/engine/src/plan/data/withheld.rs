@@ -136,6 +136,9 @@ impl Content {
     ///
     /// A data source is read again by the apply instead. An import that a step overwrites is stored
     /// without its secrets. The objects of any other record are encrypted with `key`.
+    ///
+    /// For an encrypted record, `sealed` notes its index in `puts`, so `puts` must not be reordered
+    /// until the records are unsealed.
     fn withhold(
         &mut self,
         mut record: Record,

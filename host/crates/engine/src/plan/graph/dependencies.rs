@@ -108,6 +108,10 @@ impl PlanGraph {
 
     /// Registers `waiter` with each undecided member of `dependencies`. Returns how many those are,
     /// and a summary of the decided members.
+    ///
+    /// A junction is a large set that many nodes share. It is a vertex of its own, and counts as
+    /// one member however many addresses it has. An address without a node gets one here, since its
+    /// body may arrive later.
     fn register_waiter(
         &mut self,
         waiter: Vertex,
@@ -167,6 +171,9 @@ impl PlanGraph {
     }
 
     /// Notifies the waiters of a decided node. Returns those that are now ready.
+    ///
+    /// Call this once, after setting the node's outcome. A node is ready if this was its last
+    /// undecided dependency and it still has its body.
     pub(crate) fn release_waiters(&mut self, id: NodeId) -> Vec<NodeId> {
         let node = self.node_mut(id);
         let upstream = node.as_upstream();
@@ -276,6 +283,9 @@ impl PlanGraph {
     }
 
     /// Replaces each ephemeral in a set by its own dependencies.
+    ///
+    /// Ephemerals have no records, so a stored edge cannot lead to one. The result for a junction,
+    /// which is a set that many nodes share, is cached, so all dependencies must be decided by now.
     fn without_ephemerals(&mut self, dependencies: &Dependencies) -> Dependencies {
         let junction = match dependencies.parts() {
             Parts::Junction(junction) => Some(junction.id()),

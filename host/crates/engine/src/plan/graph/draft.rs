@@ -46,6 +46,10 @@ impl<'a> DraftPlan<'a> {
 
     /// Settles a node whose record nothing has reached, and notes whether its head has to be
     /// written again.
+    ///
+    /// The head is the part of a record with its fingerprint and its dependencies. It is rewritten
+    /// if the fingerprint has an earlier format or the dependencies have changed, although the
+    /// object needs no change.
     pub(crate) fn unchanged(&mut self, id: NodeId) -> NodeOutcome {
         let node = self.graph.node_mut(id);
         match (node.matched, &node.head) {

@@ -361,6 +361,10 @@ impl Node {
     }
 
     /// What this node contributes to the [`UpstreamSummary`] of its dependents.
+    ///
+    /// A dependent of an uncertain create is only held indefinitely, because it is not uncertain
+    /// itself. An ephemeral or an action has no change of its own, and passes on those of its
+    /// dependencies.
     pub(crate) fn as_upstream(&self) -> UpstreamSummary {
         match &self.outcome {
             Some(NodeOutcome::Failed) => UpstreamSummary {

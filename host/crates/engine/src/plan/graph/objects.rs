@@ -54,6 +54,9 @@ impl DraftPlan<'_> {
 
     /// Adds the prior and the planned object of each visited resource to the index. All nodes must
     /// be decided.
+    ///
+    /// The prior object is located where its record says, and the planned one where its provider
+    /// points. If either has no location, it takes that of the other.
     pub(crate) fn index_visited(
         &mut self,
         providers: KnownProviders<'_>,

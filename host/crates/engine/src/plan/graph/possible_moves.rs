@@ -11,6 +11,10 @@ use crate::objects::{ObjectDescription, ObjectSide, names};
 use crate::records::LoadRecords;
 
 /// The objects that the plan deletes, each with a resource whose object on `side` may be the same.
+///
+/// Such a resource has no known identity, so only the configured names are compared. One that has a
+/// record of its own counts only if its name is complete, and that record is not already for an
+/// object of this name.
 pub(crate) fn possible_moves<'d>(
     draft: &'d DraftPlan<'_>,
     side: ObjectSide,

@@ -19,6 +19,10 @@ pub(crate) enum RecoveredRecord {
 }
 
 /// Combines the record at `address` with the `intents` that a killed run has left open there.
+///
+/// An intent is the note that an apply writes before it calls a provider, and closes with the
+/// result. That of a create has an object only if enough was known to find it again, and the result
+/// is uncertain otherwise. The interrupted deletion of a deposed object changes nothing here.
 pub(crate) fn recover(
     address: &Address,
     record: Option<Record>,

@@ -34,6 +34,10 @@ impl DeclaredMoves {
     /// Gives a node the head of its record, from its own address or from the address that it moves
     /// from. If the body lists several previous addresses, the chosen one is stored in
     /// `body.meta.from`. Fails if the move contradicts another move or a body.
+    ///
+    /// A head leaves `prior.unclaimed` once a node has it, and the records that are left there at
+    /// the end are deleted. Bodies arrive in any order, so a move from an address that is still
+    /// declared is refused whichever of the two comes first.
     pub(crate) fn claim(
         &mut self,
         draft: &mut DraftPlan<'_>,
@@ -252,6 +256,9 @@ impl DeclaredMoves {
 
 /// The moves as the state performs them, one after the other. A record whose new address is still
 /// taken waits at a temporary one.
+///
+/// Each pair leads from the old address to the new one. The temporary addresses allow chains and
+/// swaps, since every record has left before any of those arrives.
 pub(crate) fn moves_in_sequence(mut moves: Vec<(&Address, &Address)>) -> Vec<(Address, Address)> {
     moves.sort_by_key(|(from, _)| from.as_str());
     let leaving: HashSet<_> = moves.iter().map(|(from, _)| *from).collect();
@@ -295,6 +302,10 @@ pub(crate) fn drop_blocked_moves(
 
 /// Carries the fingerprint over if the provider instance moves with the same group and nothing else
 /// has changed. `at` returns the fingerprints for a different address of the instance.
+///
+/// A fingerprint covers the address of the provider instance, so the move alone would make the
+/// resource look edited. It has two variants, depending on whether `ignore_changes` has hidden a
+/// difference, and the record keeps the variant that it had.
 pub(crate) fn move_with_instance(
     node: &mut Node,
     body: &Body,

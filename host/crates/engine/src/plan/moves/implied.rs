@@ -39,6 +39,10 @@ pub(crate) struct ImpliedMoves {
 
 impl ImpliedMoves {
     /// Adds the moves that a finished pass reveals. Returns the addresses whose records change.
+    ///
+    /// An empty result means that the moves are settled. Otherwise the plan starts over, and the
+    /// caller must drop its cached reads of those addresses. All old entries of `origins` are
+    /// removed before any is added, because records may swap their addresses.
     pub(crate) fn extend(
         &mut self,
         draft: &mut DraftPlan<'_>,
@@ -81,6 +85,9 @@ impl ImpliedMoves {
 
     /// Matches the objects that resources gain with those that other resources lose, by their
     /// identities. Returns a map from the gaining node to the losing node.
+    ///
+    /// A resource that an earlier pass has matched is not matched again, which is what makes the
+    /// passes end. Configured names are tried only if no identity matches at all.
     fn find(
         &self,
         draft: &mut DraftPlan<'_>,

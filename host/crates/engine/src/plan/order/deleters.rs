@@ -15,6 +15,11 @@ use crate::run::failure::Failure;
 
 /// Finds the provider instances through which `actions` delete objects, and decides where the apply
 /// gets the configuration of each.
+///
+/// The cases are tried in order. A known configuration that reads nothing is constant. Another one
+/// that is valid before the apply is surveyed, which means evaluated from the records before the
+/// first step. The stored one is used if the specification's is not valid yet and has no ephemeral
+/// values, or if the instance is gone. Anything else is left to the survey.
 pub(crate) fn deletion_instances(
     draft: &mut DraftPlan<'_>,
     dispatcher: &mut Dispatcher<'_>,

@@ -58,6 +58,10 @@ pub(crate) fn hold_possible_moves(draft: &mut DraftPlan<'_>, lacking: &HashSet<N
 }
 
 /// Holds back the deletion and the replacement of whatever an object that is held back still uses.
+///
+/// A held node is left out of this round, so its existing object keeps its stored dependencies. A
+/// replacement is not held if a provider may be waiting for it, since neither could then ever
+/// proceed.
 pub(crate) fn hold_back_deletions(graph: &mut PlanGraph, dispatcher: &Dispatcher<'_>) {
     if graph.iter().all(|(_, node)| node.hold().is_none()) {
         return;

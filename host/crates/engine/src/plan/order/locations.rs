@@ -31,6 +31,11 @@ use crate::run::failure::Failure;
 
 /// Holds back what must not happen in the wrong location, and warns. Returns the provider instances
 /// that point to a different location than their records.
+///
+/// A location is the server and the account in which an object lives, and a record is displaced if
+/// its provider points to another one. The checks at the start only add to `report.displaced`,
+/// which is consumed here. The new objects and the data sources of such an instance are held back
+/// too.
 pub(crate) fn hold_displaced(
     draft: &mut DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
@@ -188,6 +193,10 @@ fn compare_skipped_records(
 }
 
 /// Checks the account or login for the records of Terraform's that the plan has visited.
+///
+/// Such a record has no location, so it is presumed to be in the account that the other records of
+/// its instance have. In a partial plan, the account that most of their attributes name stands in
+/// for that. A mismatch is added to `report.displaced`.
 fn compare_unlocated_records(
     draft: &mut DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,

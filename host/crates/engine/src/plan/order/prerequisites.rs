@@ -28,6 +28,10 @@ struct ObjectWithPrerequisite<'g> {
 
 /// Orders objects after their prerequisites, and reports those that the plan does not provide.
 /// Returns the nodes that lack theirs.
+///
+/// A prerequisite is an object that a planned object names in an attribute, such as its namespace.
+/// The plan resolves it by creating or changing it, which adds an edge here, or by deleting it if
+/// it is in the way, which [`successors`] reports.
 pub(crate) fn order(draft: &mut DraftPlan<'_>) -> Result<HashSet<NodeId>, Failure> {
     let DraftPlan {
         graph,

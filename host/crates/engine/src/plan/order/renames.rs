@@ -252,6 +252,10 @@ impl<'g> RenameCandidates<'g> {
     /// Finds a deleted object that looks like the `planned` one, and removes it from the index in
     /// which it was found. An object with a name is compared by its naming attributes, and any
     /// other by all its known attributes.
+    ///
+    /// The first deleted object that fits is taken. There is one index for each combination of
+    /// compared attributes, and a combination beyond [`MOST_INDEXES`] finds nothing. That is
+    /// acceptable because a rename is only a guess.
     fn take(&mut self, planned: &ObjectDescription, new: &VisitedNode) -> Option<&'g VisitedNode> {
         let is_named = planned.name.is_some();
         let compared: Vec<Name> = known(&new.after)

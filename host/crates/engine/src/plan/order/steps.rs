@@ -328,6 +328,10 @@ impl<'t> StepGraph<'t> {
 
 /// Computes the steps for `targets`, in an order in which they can run one by one. Fails if they
 /// form a cycle.
+///
+/// Each step is sorted after those that it needs. The dependencies come first, and `relax` breaks
+/// the cycles that come from waiting for an object's former users. The later constraints are only
+/// preferences, and each leaves out the edges that would contradict what is already there.
 pub(crate) fn steps(
     targets: &[OrderInput],
     constraints: OrderConstraints<'_>,
@@ -422,6 +426,9 @@ fn without_deposed(targets: &[OrderInput]) -> impl Iterator<Item = &OrderInput> 
 }
 
 /// Orders creates and updates after their dependencies.
+///
+/// A relay is an unchanged address between two changes. It gets a barrier, which is a step without
+/// a task, so that its dependents still wait for its dependencies.
 fn make_in_order<'t>(
     targets: &[OrderInput],
     relays: &'t [(Address, Dependencies)],
@@ -443,6 +450,10 @@ fn make_in_order<'t>(
 }
 
 /// Orders deletions after their recorded dependents.
+///
+/// A deletion waits until each dependent has been deleted or updated. A re-creation is the create
+/// of a replacement that destroys first. An update that waits for one is not free, and such
+/// deletions do not wait for it in general, since that could close a cycle.
 fn delete_in_order(targets: &[OrderInput], steps: &mut StepGraph<'_>) {
     // An object that is destroyed first cannot wait for an update that needs its replacement.
     let dependents = steps.dependents();

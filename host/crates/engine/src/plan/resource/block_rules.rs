@@ -169,6 +169,10 @@ impl BlockRules {
 
     /// For each prefix of `address`, starting with the empty one, the places in the trie that it
     /// leads to.
+    ///
+    /// A place is the index of a node in the trie of patterns, and 0 is the root. The last entry is
+    /// for the whole address. Without any rules, the result is empty instead of having an entry for
+    /// each prefix.
     fn places(&self, address: &Address, type_name: Option<&str>) -> Vec<Vec<usize>> {
         if self.effects.is_empty() {
             return Vec::new();

@@ -106,6 +106,11 @@ pub(crate) struct ProviderVisit {
 impl PlanRules<'_> {
     /// Decides whether a resource is unchanged or goes to its provider, and whether it is read
     /// there. `load` returns its record, and is not called if the resource is unchanged.
+    ///
+    /// A resource is reached if an edit, a dependency, an option or an unfinished change calls for
+    /// a plan. It is due if its object has to be read. One that is neither costs no provider call,
+    /// which is what keeps plans cheap. A resource is settled if an earlier round of the same apply
+    /// has planned it, and its age alone then causes no read.
     pub(crate) fn decide<E>(
         &self,
         facts: ResourceFacts<'_>,
@@ -278,6 +283,9 @@ impl PlanRules<'_> {
 
     /// Whether a record has to be read under the `-refresh` option. `own_age` is the resource's own
     /// refresh age, and `reached` is whether the resource is planned anyway.
+    ///
+    /// `Aged`, the default, reads an expired record only if it is reached, has its own age or was
+    /// never read. `Expired` reads every expired record.
     fn is_due_at(&self, own_age: Option<RefreshAge>, last_read: LastRead, reached: bool) -> bool {
         let expired = match own_age.unwrap_or(self.default_age) {
             RefreshAge::Always => true,

@@ -274,6 +274,10 @@ impl ResourceJob {
     /// Checks the location of the record, obtains the current object, and has the provider validate
     /// and plan the body. The result has no plan if the resource was only due for a read and needs
     /// no change.
+    ///
+    /// `reason` says why the resource is planned, and is `None` if it was only due for a read.
+    /// `planned_from` is a digest of the request, which lets the apply reuse this plan, so it must
+    /// be `None` if anything else can affect the reply.
     async fn examine(
         &self,
         services: &RunServices,

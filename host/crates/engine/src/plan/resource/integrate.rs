@@ -77,6 +77,10 @@ impl Integrator<'_> {
 
     /// Derives the change of a resource from what its provider has reported, together with its
     /// sensitive paths, its drift, its fingerprint, and the record to write before the first step.
+    ///
+    /// The fingerprint lets later plans skip the resource, so it must only be stored for a record
+    /// that is known to match its body. To rebind a record is to give it the type and the provider
+    /// instance of its body before the first step.
     fn integrate_resource(
         &mut self,
         job: ResourceJob,
@@ -649,6 +653,9 @@ impl Integrator<'_> {
     }
 
     /// What has to be written so that the state holds `new` with `object` in place of `old`.
+    ///
+    /// A record without any object is removed. An equal record is still written if it was relocated
+    /// or has an intent from a killed run, because `old` may then differ from what the state holds.
     fn record_write(
         &self,
         old: Option<&Record>,

@@ -14,6 +14,9 @@ use crate::records::Intent;
 /// no difference for a type whose create can be repeated, and so would take the object anyway,
 /// unless that create is known to have failed. With consent, it returns a warning that names the
 /// object.
+///
+/// Returns `Ok(None)` if there is nothing to confirm: no object was found, no create is in doubt,
+/// or the resource imports its object.
 pub(crate) fn check_adoption(
     result: &JobResult,
     intents: &[Intent],

@@ -66,6 +66,9 @@ impl RequiredReads {
 
     /// Chooses how to fulfil the requests of a check, after every node has been decided. Returns
     /// the nodes that can be read at the end of this pass. The others need a new pass.
+    ///
+    /// A skipped resource is normally just read and compared with its record. A read that has to
+    /// find out where the object is needs a full visit, and so a new pass.
     pub(crate) fn request(&mut self, graph: &PlanGraph, requests: Vec<ReadRequest>) -> Vec<NodeId> {
         let mut to_read_now = Vec::new();
         for request in requests {

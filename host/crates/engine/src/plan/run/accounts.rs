@@ -55,6 +55,10 @@ enum AccountAnswer {
 /// Asks the providers of skipped resources for their accounts, and compares those with the records.
 /// Returns the instances whose accounts were compared, or starts the plan over if resources have to
 /// be read after all. Every node must be decided.
+///
+/// Credentials alone can select another account, which no fingerprint shows. A different account
+/// holds the skipped resources back. If there is no answer, they stay skipped, unless their
+/// fingerprints are from another login.
 pub(super) async fn check(
     request: &PlanRun<'_>,
     planner: &mut Planner<'_>,

@@ -189,6 +189,9 @@ pub(super) fn related_to_changes(pass: &DecidedPass<'_, '_>) -> Result<Vec<ReadR
 
 /// Finds out whether a missing object has gone with its container, such as a namespace. One more
 /// object in there is read, and the container with all its contents if that one is gone too.
+///
+/// Containers and contents are matched by their keys within one provider instance. Nothing more is
+/// read for a container as soon as one of its contents has been found.
 pub(super) fn in_missing_containers(
     pass: &DecidedPass<'_, '_>,
 ) -> Result<Vec<ReadRequest>, Failure> {

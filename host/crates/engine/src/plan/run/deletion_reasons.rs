@@ -25,6 +25,9 @@ const MOST_COMPARISONS: u64 = 100_000_000;
 ///
 /// Call this last, since the conversation is of no use afterwards. The reasons only add to what a
 /// plan shows, so a plan without them is still complete.
+///
+/// `configured` has the secrets that no reason may show. A panic in the front end's search is
+/// caught, and only loses the reasons.
 pub(super) fn explain(
     plan: &Plan,
     specification: &mut dyn Conversation,

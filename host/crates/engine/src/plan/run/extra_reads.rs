@@ -17,6 +17,10 @@ use crate::run::options::Refresh;
 /// Counts the reads that no edit explains by their cause, and stores the counts in the plan. Also
 /// has the apply store the providers' settings, except for the changed settings of a partial plan
 /// or of the `displaced` instances.
+///
+/// Each read counts once. Changed settings take precedence over the cause that was noted for the
+/// read. Reads that supply values to a change count as part of the edit, and with `-refresh=all`
+/// nothing needs explaining.
 pub(super) fn explain(
     draft: &mut DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,

@@ -111,6 +111,11 @@ impl PlanRun<'_> {
 
 /// Makes passes over the specification until one of them has learned nothing too late, and builds
 /// the plan from that pass.
+///
+/// An answer to the front end cannot be taken back, so a pass that learns too late of a read, an
+/// ephemeral or a move is discarded. Each restart must add something new to `learned`, or the loop
+/// would not end. Objects that were read are cached in `services`, so a restart does not read them
+/// again.
 async fn plan(
     request: &PlanRun<'_>,
     mode: PlanMode<'_>,

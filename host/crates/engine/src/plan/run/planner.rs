@@ -155,6 +155,9 @@ impl Participant for Planner<'_> {
         self.dispatcher.triggers.add(trigger);
     }
 
+    /// Decides all nodes that are ready, and integrates the jobs that have finished. Deciding a
+    /// node can make others ready, and so can a finished job, so this loops until neither is left.
+    /// It never waits. It aborts the pass as soon as that has to start over.
     fn after_batch(&mut self) -> Result<(), AbortedPass> {
         for call in self.answers.take_calls() {
             self.dispatcher.jobs.push(None, Job::Call(call));
@@ -462,6 +465,11 @@ impl<'a> Planner<'a> {
     /// Computes the fingerprint of a node, and compares it with the record's. The node's
     /// dependencies must be decided, because one of them may have written a file that is part of
     /// the fingerprint.
+    ///
+    /// The result is left in `node.fingerprint` and `node.matched`. If the body or its provider's
+    /// configuration has unknown values, there is no fingerprint, and the resource counts as
+    /// edited. `ignored` selects the variant for a record in which `ignore_changes` has hidden a
+    /// difference.
     fn fingerprint(&mut self, id: NodeId) {
         let node = self.draft.graph.node_mut(id);
         let Some(body) = node.body.take() else { return };
@@ -592,6 +600,9 @@ impl<'a> Planner<'a> {
 
     /// Settles a node that is decided or has failed: answers the questions about it, and releases
     /// what waited for it.
+    ///
+    /// `Ok(None)` means that the node is not decided yet, so nothing happens. A node keeps its
+    /// first outcome, which makes sure that its waiters are released only once.
     fn conclude(&mut self, id: NodeId, dispatched: DispatchResult) {
         let outcome = dispatched.unwrap_or_else(|error| {
             self.draft.report.errors.push(error);

@@ -27,6 +27,10 @@ use crate::run::failure::Failure;
 
 /// Chooses a sample for each provider instance whose account nothing else confirms, or all its
 /// objects if the provider seems to point somewhere else.
+///
+/// A record from Terraform's state has no location, and planning it shows nothing wrong in another
+/// account. So one object, the sample, is read. If every read so far has found nothing, or only a
+/// namesake, all the others are read too.
 pub(super) fn to_confirm_accounts(pass: &DecidedPass<'_, '_>) -> Result<Vec<ReadRequest>, Failure> {
     let DecidedPass {
         draft, dispatcher, ..

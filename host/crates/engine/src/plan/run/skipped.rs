@@ -54,6 +54,10 @@ const CHECKS: &[SkipCheck] = &[
 
 /// Runs the [`CHECKS`], reads the objects that they name, and starts the plan over if any differs
 /// from its record. Every node must be decided.
+///
+/// A differing object restarts the plan with all queued objects required, since their recorded
+/// values may already have been used. If all match, the nodes only count as read, and no decision
+/// changes.
 pub(super) async fn read_where_needed(
     request: &PlanRun<'_>,
     services: &RunServices,

@@ -74,6 +74,11 @@ struct StoredInstance<'a> {
 impl StoredInstance<'_> {
     /// Returns the credential of the stored instance `other` that `successor` would use in place of
     /// this instance's earlier login, if there is such a credential.
+    ///
+    /// A successor is an instance in the specification that may take over a stored instance's
+    /// objects, with the credentials that it is granted. One without any is suspected if it has
+    /// lost its secret and is now configured exactly like a successor of `other`. The result is the
+    /// text for the error.
     fn takes_from<'s>(
         &self,
         other: &Self,

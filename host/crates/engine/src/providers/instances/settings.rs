@@ -67,6 +67,11 @@ impl InstanceSettings {
 
 /// Computes what an instance adds to the fingerprints of its bodies. Returns `None` if its
 /// configuration is still unknown.
+///
+/// `settings` decides whether a body counts as edited. If the provider's settings have classes,
+/// those that only choose a login are hashed apart, so that a record shows whether only the login
+/// has changed. Records store the result, so a change to what is hashed makes existing resources
+/// look edited.
 pub(crate) fn fingerprint(
     key: &[u8; 32],
     pool: &ProviderPool,

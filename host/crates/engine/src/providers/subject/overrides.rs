@@ -78,6 +78,11 @@ impl Subject {
     }
 
     /// Like [`Self::follow_provider`], for one object whose provider pointed to `recorded`.
+    ///
+    /// For each part of the location that the type overrides, such as the region, `recorded` takes
+    /// the `current` value. A part that an attribute overrides does so only if the object stays
+    /// where it is. This may add that attribute to `object`. Returns whether `recorded` has
+    /// changed.
     pub(crate) fn follow_from(
         &self,
         recorded: &mut Location,
@@ -116,6 +121,10 @@ impl Subject {
     /// Whether an object stays where it is although the default of the attribute `name` changes
     /// from `then` to `now`. An object that is older than the attribute gets it here, if the code
     /// sets it to the earlier default.
+    ///
+    /// `config` is `None` for an object that is only to be deleted, which stays if it stores its
+    /// own value. A body that leaves the attribute unset follows the default, so the new default
+    /// has to equal the stored value.
     fn keep_in_place(
         &self,
         object: &mut Object,

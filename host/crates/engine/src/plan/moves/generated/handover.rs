@@ -40,6 +40,10 @@ struct Handover<'u> {
 }
 
 /// Decides about each generated value that would pass from its former users to others.
+///
+/// A generated value, such as a password, exists only in its record. In a handover it keeps its
+/// address while the objects that use it are exchanged, so a new owner would get the old owner's
+/// secret. Values that the code determines, and new versions of the same user, get no verdict.
 pub(super) fn review<'u>(
     usage: &'u ValueUsage<'u>,
     neighbours: &Neighbours<'u>,
@@ -71,6 +75,11 @@ pub(super) fn review<'u>(
 impl<'u> Handover<'u> {
     /// The handover of `value`, if it stays with its body while all objects that own it are
     /// exchanged for others.
+    ///
+    /// Givers used the value and no longer do, and takers use it only now. An object that uses this
+    /// value from several elements of a list only collects it, and is no owner. There is no
+    /// handover if an owner continues, if a user is not planned, or if the user has settled the
+    /// matter with `--replace` or `$from`.
     fn find(usage: &'u ValueUsage<'u>, neighbours: &Neighbours<'u>, value: NodeId) -> Option<Self> {
         let node = usage.graph.node(value);
         let is_renamed =
@@ -167,6 +176,11 @@ impl<'u> Handover<'u> {
 
     /// Decides whether the value is regenerated, kept with a warning, or refused. `is_whole_list`
     /// says that the same happens in every element of the value's list.
+    ///
+    /// Givers are the value's former users, and takers its new ones. The value is regenerated only
+    /// in a list element whose objects are all new, and never with `prevent_destroy`. It is kept
+    /// with a warning if the change looks like a deliberate edit or a rename. Any other case is
+    /// refused.
     fn judge(&self, neighbours: &Neighbours<'_>, is_whole_list: bool) -> HandoverVerdict {
         let is_lost = |giver: &&TrackedObject<'_>| giver.fate == ObjectFate::Lost;
         let is_gained = |taker: &&TrackedObject<'_>| taker.fate == ObjectFate::Gained;

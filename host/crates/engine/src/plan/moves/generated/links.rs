@@ -51,6 +51,10 @@ impl ValueLinks {
     /// Works out where the users of the generated values take them, and reports the links that
     /// contradict each other. `settled` are the addresses to which an earlier pass has already
     /// moved a value.
+    ///
+    /// A link says that an object which continues used the record at one node, and now reads the
+    /// value at another node or the same one. A record moves only if all its links lead to one node
+    /// and no other record is linked to that node.
     pub(super) fn find(
         usage: &ValueUsage<'_>,
         settled: &HashSet<Address>,
@@ -131,6 +135,11 @@ impl ValueLinks {
 }
 
 /// Pairs the values that an object used with those that it uses now.
+///
+/// The strongest evidence comes first: the same place in a group that has moved, then the same
+/// node, then the most similar address. Each value is paired once, and what cannot be told apart is
+/// added to `ambiguities`. Values that the object only collects from several elements of a list are
+/// left out.
 fn links_of<'u>(
     usage: &ValueUsage<'_>,
     user: &'u TrackedObject<'u>,

@@ -62,6 +62,14 @@ impl GeneratedValues {
     ///
     /// `sources` has the moves of objects that this pass has found, from the new node to the old.
     /// `replaced` are the addresses given to `--replace`.
+    ///
+    /// A generated value, such as a password, exists only in its record. The evidence is tried from
+    /// the strongest to the weakest: where the objects that use a value have gone (`links`), where
+    /// the other objects of its group have gone (`neighbours`), and whether a value that stays has
+    /// other users now (`handover`). The first step that moves a record ends the call, and the plan
+    /// starts over, because weaker evidence counts only once all objects have their records.
+    /// `linked` and `accompanied` let each address receive a record only once, and a discarded
+    /// record goes where no body claims it, so the passes end.
     pub(super) fn follow(
         &mut self,
         draft: &mut DraftPlan<'_>,
@@ -121,6 +129,10 @@ impl GeneratedValues {
     }
 
     /// Moves the values that no user has claimed along with the objects next to them.
+    ///
+    /// A group is a struct around the value, all of whose objects have moved to another struct.
+    /// Returns the moves from the new node to the old one. Each destination is noted in
+    /// `accompanied`, and never receives a second record this way.
     fn accompany_groups(
         &mut self,
         usage: &ValueUsage<'_>,

@@ -110,6 +110,9 @@ impl<'u> Neighbours<'u> {
 
     /// The group to which the objects of `group` have moved, provided that nothing stays in either
     /// group and all their moves lead between the two.
+    ///
+    /// The destination is guessed from the first object that keeps its path within the group, and
+    /// then checked against all other moves. `None` for the root, which has no address.
     fn find_group_move(&self, group: &[Segment]) -> Option<GroupMove> {
         let old = Address::from_segments(group).ok()?;
         let departed = self.below(group).filter(|objects| objects.staying == 0)?;

@@ -217,6 +217,10 @@ impl<'g> ValueUsage<'g> {
     }
 
     /// Pairs the record of each object with its body.
+    ///
+    /// `sources` has the moves of this pass, from the new node to the old. A record that moves
+    /// belongs to the node that receives it. Records and bodies that find no partner here go to
+    /// [`Self::add_unmatched`].
     fn add_objects(&mut self, sources: &HashMap<NodeId, NodeId>) -> Result<(), StateError> {
         let graph = self.graph;
         let givers: HashSet<NodeId> = sources.values().copied().collect();

@@ -20,6 +20,10 @@ struct StagePosition {
 }
 
 /// Orders the steps of one group by their stages. It does nothing if the steps have a cycle.
+///
+/// A stage is a position in the order that a type declares for its objects, and a barrier is a step
+/// that only waits for others. Each step gets a rank that is at least that of its prerequisites,
+/// and barriers only separate different ranks. That is why they cannot close a cycle.
 pub(super) fn add(group: &[StagedChange], steps: &mut StepGraph<'_>) {
     let Some(order) = topological(steps) else {
         return;

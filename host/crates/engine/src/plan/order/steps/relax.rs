@@ -13,6 +13,10 @@ use super::{OrderInput, StepGraph};
 use crate::plan::data::plan::{Task, Work};
 
 /// Within each cycle, stops deletions from waiting for the steps that end a use of the object.
+///
+/// A deletion normally waits until the former users of its object are updated or replaced. If such
+/// a step needs something that can only be created after the deletion, the object is deleted first.
+/// Edges that are on no cycle stay.
 pub(super) fn relax(targets: &[OrderInput], steps: &mut StepGraph<'_>) {
     let components = kosaraju_scc(&steps.graph());
     let component: HashMap<usize, usize> = components

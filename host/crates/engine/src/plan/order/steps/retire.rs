@@ -79,6 +79,10 @@ pub(super) fn old_objects<'t>(
 
 /// Delays deletions as described for this module: old objects wait for the writes around them, and
 /// every deletion waits for the deletions of its former dependents.
+///
+/// An old object is one that `create_before_destroy` keeps until its successor is in use. `present`
+/// has the dependencies in the specification, and `former` those in the records. These waits are
+/// dropped wherever they would close a cycle, so all other constraints must already be in `steps`.
 pub(super) fn after_dependents<'t>(
     targets: &'t [OrderInput],
     constraints: OrderConstraints<'t>,
@@ -152,6 +156,9 @@ fn after_successors(targets: &[OrderInput], steps: &mut StepGraph<'_>) {
 }
 
 /// Makes each deletion wait for the `awaited` steps of all direct and indirect users of an address.
+///
+/// Each wait goes through a barrier, which is a step without a task. On a cycle, only these new
+/// barriers lose edges, so the earlier constraints always win.
 fn wait_for_users<'t>(
     steps: &mut StepGraph<'_>,
     deletions: &[(usize, &'t Address)],

@@ -28,6 +28,9 @@ impl Dispatcher<'_> {
     ///
     /// If `due` is set, the object is read first. `body` is the resource in the specification, if
     /// this is a destroy.
+    ///
+    /// Returns `None` if a job was queued. The intents of a killed run are closed only after the
+    /// checks that leave the record as it is.
     pub(crate) fn dispatch_deletion(
         &mut self,
         draft: &mut DraftPlan<'_>,
@@ -174,6 +177,11 @@ impl Dispatcher<'_> {
 
     /// The provider for deleting the objects of a record. `None` if that has to wait for the next
     /// round.
+    ///
+    /// The configuration in the specification is preferred, and the stored one stands in if that is
+    /// pending, unknown or gone. Pending means that it is valid only after the apply. The stored
+    /// one is used only if everything that it read has a record, because it lacks what came from
+    /// ephemerals. Fails if there is no usable configuration and no reason to wait.
     pub(super) fn deletion_slot(
         &mut self,
         draft: &DraftPlan<'_>,

@@ -14,6 +14,11 @@ impl Dispatcher<'_> {
     /// the object is already known to be elsewhere.
     ///
     /// If `relocates` is set, the record takes the provider's location. A deletion has no `body`.
+    ///
+    /// A record without a location is presumed to be where the last configuration of its instance
+    /// pointed. A record follows its provider if only a default such as the region has changed and
+    /// the object stays where it is. With `false`, the mismatch is in `report.displaced`, and the
+    /// caller must hold the node back.
     pub(super) fn locate(
         &self,
         draft: &mut DraftPlan<'_>,

@@ -261,6 +261,10 @@ impl Dispatcher<'_> {
 
     /// Queues the job in which the provider reads and plans a resource. Holds the resource back
     /// instead if it needs a provider that is pending, or if its object is in another location.
+    ///
+    /// A provider is pending if its configuration is valid only after the apply. A new resource is
+    /// then planned from its body alone, whereas an import or an existing object needs the
+    /// provider. Returns `None` if the job was queued.
     fn queue_examination(
         &mut self,
         draft: &mut DraftPlan<'_>,
@@ -371,6 +375,11 @@ impl Dispatcher<'_> {
     /// Decides where the prior object of a resource comes from: its record, an import, or a
     /// conversion from another type. Fails if the record's type or provider has changed in a way
     /// that needs the user's decision.
+    ///
+    /// `Retyped` means that the old object is destroyed and a new one is created. A record is
+    /// converted instead if it has moved here or its type was renamed, and it has no deposed
+    /// objects. The same type from another package needs `--replace`, unless only the publisher
+    /// differs.
     fn prior_source(
         &self,
         node: &Node,
@@ -451,6 +460,11 @@ impl Dispatcher<'_> {
 
     /// Answers a data source from its record, leaves its read to the apply, or queues a job that
     /// reads it now.
+    ///
+    /// A pure data source depends only on its arguments and its provider's settings, so it does not
+    /// wait for the changes of its dependencies, but makes its own readers wait. The read is also
+    /// left to the apply if the body or the provider's configuration is not known yet. Returns
+    /// `None` if a job was queued.
     fn dispatch_data(
         &mut self,
         draft: &mut DraftPlan<'_>,

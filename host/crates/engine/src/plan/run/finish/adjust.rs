@@ -51,6 +51,10 @@ pub(super) struct LeftOut {
 
 /// Extends the holds, settles the order within each replacement, and collects and checks the final
 /// actions.
+///
+/// A hold leaves a node out of this round of the apply. The order matters: holds decide what is
+/// deleted in this round, that decides how replacements are ordered, and only then are the actions
+/// collected. No node's action changes after this.
 pub(super) fn adjust(
     checked: CheckedPlan<'_>,
     mut invocations: Vec<PlannedInvocation>,

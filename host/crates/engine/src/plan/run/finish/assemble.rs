@@ -26,6 +26,10 @@ use crate::run::failure::Failure;
 
 /// Builds the finished plan from the scheduled actions: its document, its basis, and everything
 /// that the apply writes.
+///
+/// The basis is what the plan has seen of the state, by which the apply tells whether it is stale.
+/// Steps refer to their targets by index, so `targets` must list the actions in their present
+/// order, followed by the invocations.
 pub(super) fn assemble(scheduled: ScheduledPlan<'_>) -> Result<Plan, Failure> {
     let ScheduledPlan {
         planner,
@@ -187,6 +191,9 @@ fn locations(
 
 /// Adds what is written before the first step. A record that changes gets its resolved edges, so
 /// that the order survives a failed apply that has already removed the data sources.
+///
+/// A node is current if it is declared and has no change, and only then gets the fingerprint and
+/// the edges of its body. Only the head is written, unless the rest of the record changes too.
 fn add_writes(
     draft: &mut DraftPlan<'_>,
     stored: &HashMap<NodeId, Dependencies>,

@@ -98,6 +98,10 @@ pub(super) fn basis(
 }
 
 /// Adds the records that the plan has loaded, and those that its changes refer to.
+///
+/// A need says how much of a record must still hold when the plan is applied. `records`, `needs`
+/// and `written_in` are matched by position, so they must grow together. A loaded record without a
+/// need of its own needs all of itself.
 fn add_records(
     basis: &mut Basis,
     draft: &mut DraftPlan<'_>,

@@ -128,6 +128,9 @@ impl<'a> ChangeDependencies<'a> {
 
     /// Follows the given dependencies of each start, and then the `edges` of data sources and
     /// ephemerals. Returns each node that is found, with the first start that leads to it.
+    ///
+    /// A resource ends the search along its path. Nodes and shared sets are visited only once for
+    /// all starts together, which keeps the work linear.
     fn upstream(
         &self,
         starts: impl Iterator<Item = (&'a Node, Dependencies)>,
