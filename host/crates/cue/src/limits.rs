@@ -125,6 +125,9 @@ impl Budget {
     }
 
     /// Charges for the list entries that were visited, and checks all limits.
+    ///
+    /// Most steps skip this check. It also sets the step at which `count_step` asks for the next
+    /// one, which is never later than the first step beyond the limit.
     pub(crate) fn check(&mut self, graph: &Graph, at: Node, expr: ExprId) -> Run<()> {
         self.stats.steps += graph.take_visits(ENTRIES_PER_STEP) as u64;
         if self.is_out_of_steps() {

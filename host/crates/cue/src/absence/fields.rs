@@ -90,6 +90,10 @@ impl AbsenceSearch<'_> {
 
     /// Explains a resource whose path breaks off at `field`, which has no member `label`. `wanted`
     /// holds the rest of the path, below `label`.
+    ///
+    /// The reasons come from inactive code, which is code that a false condition, a missing
+    /// iteration or another variant has kept from running. An assumption is an unknown element or
+    /// name that had to be supposed for such code to declare the path; fewer are more likely.
     fn explain_missing_step(
         &mut self,
         field: Node,
@@ -198,6 +202,10 @@ impl AbsenceSearch<'_> {
 
     /// Collects the inactive code for the missing field `label`, given the outline of its parent
     /// and the active `constraints` that would apply to the field.
+    ///
+    /// An outline lists the fields that inactive code would declare. Code without an obstacle
+    /// belongs to a constraint that only lacks a field to apply to, so it cannot be a reason and
+    /// joins the constraints.
     fn missing_level(
         &mut self,
         above: &InactiveOutline,
@@ -365,6 +373,10 @@ impl AbsenceSearch<'_> {
     }
 
     /// Adds the candidates that would bring the resource back, unless `best` has better ones.
+    ///
+    /// Candidates are ranked first by the number of unknown elements and names that they assume,
+    /// and then by how certain they are to declare the resource. Lower is better, and `best` keeps
+    /// all candidates of the best rank.
     fn find_best_fit(
         &mut self,
         best: &mut BestFit,

@@ -219,6 +219,9 @@ impl AbsenceSearch<'_> {
     /// Names an excluded file that has a field at the path `below` in `node` or, failing that, at a
     /// prefix of that path. Returns whether there is such a file. `verb` says what the file would
     /// do to the field, such as "declared".
+    ///
+    /// A match counts only if at least one of the labels from `below` is written out in the file,
+    /// since computed labels would match any path. An empty `below` asks about `node` itself.
     pub(super) fn explain_exclusion(&mut self, node: Node, below: &[Label], verb: &str) -> bool {
         let shortest = below.len().min(1);
         for length in (shortest..=below.len()).rev() {

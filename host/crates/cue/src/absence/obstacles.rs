@@ -110,6 +110,10 @@ impl AbsenceSearch<'_> {
 
     /// Runs the clauses of a comprehension again. Returns its body once for each point at which an
     /// iteration has ended or is lacking.
+    ///
+    /// Each returned body has the obstacle that stopped it: a false condition, a failed `try`, or a
+    /// loop that could have had one more element. An unused `else` is returned too. A clause that
+    /// is unknown or fails gives nothing. The result is cached by `id` and `env` alone.
     pub(super) fn inactive_iterations(
         &mut self,
         id: ComprehensionId,

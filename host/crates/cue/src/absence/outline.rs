@@ -138,6 +138,10 @@ impl AbsenceSearch<'_> {
 
     /// The inactive code of a node's parent that would declare or constrain the node, including the
     /// parent's patterns that do not match the node's label.
+    ///
+    /// Code that the node also has as a real conjunct comes from another iteration that did run. It
+    /// is marked as `is_also_active`, so that its obstacle is not given as the reason for this
+    /// node.
     fn code_from_parent(&mut self, node: Node) -> Run<Vec<InactiveCode>> {
         let parent = self.eval.graph.node(node).parent;
         let label = self.eval.graph.node(node).label;
@@ -181,6 +185,9 @@ impl AbsenceSearch<'_> {
     }
 
     /// The code in an outline that would declare a field.
+    ///
+    /// A computed label matches if its unknown pieces could spell the name. That counts as one more
+    /// assumption, and the texts that those pieces would need are recorded for the explanation.
     pub(super) fn code_declaring(
         &mut self,
         outline: &InactiveOutline,

@@ -249,6 +249,10 @@ impl AbsenceSearch<'_> {
 
     /// Works out which member the source `over` of a loop would need in order to give the `needed`
     /// texts.
+    ///
+    /// Each needed text is what an unknown piece of a computed label would have to be to give the
+    /// missing name. A piece that is this loop's value or key names the missing member directly.
+    /// `over` is `NO_NODE` if the source is not a node.
     fn lacking_in(
         &mut self,
         over: Node,

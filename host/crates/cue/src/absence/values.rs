@@ -74,6 +74,9 @@ impl AbsenceSearch<'_> {
 
     /// Like [`Self::describe_field`], for a field that the reference at `reader` has led to.
     /// `secrecy` is the secrecy of what was read on the way. Each field is described only once.
+    ///
+    /// `reader` is `NOWHERE` if no reference has led here. The check for a secret must stay ahead
+    /// of every finding that shows the value or explains its operands.
     pub(super) fn describe(
         &mut self,
         field: Node,
@@ -382,6 +385,9 @@ impl AbsenceSearch<'_> {
 
     /// Explains the true conditions under which a field is set, unless its reader is under them
     /// too.
+    ///
+    /// The clauses are visited from last to first. Each clause that binds a name has a frame of its
+    /// own, so `env` moves outwards past those to stay the frame in which the next condition ran.
     fn explain_guards(&mut self, parts: &[FieldPart], reader: Span) -> Run<()> {
         let program = Arc::clone(&self.program);
         for part in parts.iter().filter(|part| part.role <= PartRole::Reference) {

@@ -130,6 +130,9 @@ impl ReadLog {
     }
 
     /// The positions of the reads that are new since the last call, or whose nodes have changed.
+    ///
+    /// Each returned read is filed under the node and label that it depends on. `note_change` takes
+    /// it out again and makes it due, so a read is returned once for each change.
     pub fn take_news(&mut self) -> Vec<usize> {
         let mut news = std::mem::take(&mut self.due);
         news.extend(std::mem::replace(&mut self.checked, self.reads.len())..self.reads.len());

@@ -92,6 +92,11 @@ impl Read {
 
     /// Repeats the read on the current values. Returns the node that differs from what was seen, or
     /// `None` if the read still holds.
+    ///
+    /// The read is repeated at the same path, since a variant of a disjunction may have replaced
+    /// the node that was read. For a field that was absent, the result is that field. If the path
+    /// no longer exists, the read only counts as wrong once the last node on the path is settled
+    /// and not unknown.
     pub fn difference(&self, graph: &Graph) -> Option<Node> {
         let node = match final_version(graph, self.node, self.origin.reader) {
             Ok(node) => node,
@@ -225,6 +230,10 @@ fn has_copied(graph: &Graph, reader: Node, node: Node, count: usize) -> bool {
 }
 
 /// Whether a node has the fields and the scalars that an expression spells out.
+///
+/// This checks that the body of a condition or a loop has reached the result. Only presence is
+/// checked, because a different scalar would be a conflict. A node that is unsettled or has an
+/// error passes.
 fn contains(graph: &Graph, node: Node, expr: ExprId) -> bool {
     let node = chosen(graph, node);
     let data = graph.node(node);

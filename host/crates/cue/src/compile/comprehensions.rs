@@ -11,6 +11,10 @@ use crate::syntax::ast;
 impl<'c, 'a> Lowering<'c, 'a> {
     /// Lowers a comprehension. Each clause that binds a name opens a scope, which lasts until the
     /// end of the body.
+    ///
+    /// References are lowered to a number of frames up, so the scopes that are opened here must
+    /// match the frames that `Evaluator::clause` creates: one for `for`, `let` and a `try` with a
+    /// name, and none for the others.
     pub(super) fn comprehension(
         &mut self,
         comprehension: &'a ast::Comprehension,

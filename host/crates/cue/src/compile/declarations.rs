@@ -42,6 +42,10 @@ impl<'c, 'a> Lowering<'c, 'a> {
 
     /// Declares the names that a field brings into its scope: its label if that is an identifier,
     /// and its aliases.
+    ///
+    /// The aliases of a pattern are not declared here, because they are visible only in its value.
+    /// A quoted label declares no name, and is only remembered for the help of an unresolved
+    /// reference.
     fn declare_field(&mut self, scope: &mut Scope<'a>, field: &'a ast::Field) {
         let mut label = &field.label;
         let mut alias: Option<&'a ast::Identifier> = None;

@@ -90,6 +90,9 @@ impl<'c, 'a> Lowering<'c, 'a> {
 
     /// Lowers a call of `__closeAll` or `__reclose`, given its lowered `operands`. These close what
     /// is written in their argument and nothing else, so the argument has to be a literal.
+    ///
+    /// Both names are lowered to `Core::CloseAll`. The evaluator recognises `__reclose` by the
+    /// `Expr::Open` that is wrapped around its argument here.
     fn closing_call(&mut self, call: &ast::Call, mut operands: Vec<u32>) -> ExprId {
         let is_reclose = matches!(unparenthesised(&call.function), Expression::Identifier(name) if name.name == "__reclose");
         if !self.experiments.explicit_open {

@@ -183,6 +183,10 @@ impl<'c, 'a> Lowering<'c, 'a> {
 
     /// Lowers the computed label that an alias stands for, where the alias is used. Such labels may
     /// use aliases themselves.
+    ///
+    /// `label` is the span of the label, and `at` that of the use. A label that leads back to
+    /// itself, or too many nested labels in the file, give `Expr::Bad`. That error is reported only
+    /// once.
     fn aliased_label(
         &mut self,
         label: Span,

@@ -302,6 +302,11 @@ impl<'c, 'a> Lowering<'c, 'a> {
 
     /// Lowers the value of a field, pattern or element. `frame` has the aliases of the field, and
     /// is entered only if the value needs it.
+    ///
+    /// `Slot::framed` must be set exactly if `frame` was entered, because the evaluator then
+    /// creates a matching frame and references count frames upwards. A value with an alias
+    /// (`X=value`) that is not a struct literal is listed in `carried`, so that the alias can be
+    /// rebound to each node that refers to the field.
     pub(super) fn slot(&mut self, mut frame: Scope<'a>, value: &'a Expression) -> Slot {
         let mut value = value;
         if let Expression::Alias(alias) = value

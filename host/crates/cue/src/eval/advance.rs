@@ -18,6 +18,12 @@ const UNSORTED_PASSES: usize = 8;
 
 impl Evaluator {
     /// Makes one attempt to settle a node. [`Stop::Wait`] says what the node still needs.
+    ///
+    /// The attempt may be abandoned at any wait and started again, so each stage has to be safe to
+    /// repeat. Disjunctions are decided and the final checks made only when no task is left and the
+    /// node is sealed, which means that nothing outside can add a conjunct. A draft goes through
+    /// those stages unsealed, to break a cycle, and then keeps waiting for its seal instead of
+    /// settling.
     pub(super) fn advance(&mut self, node: Node) -> Run<()> {
         self.step(node, ExprId::NONE)?;
         self.graph.clear(node, Flags::PARKED);
@@ -111,6 +117,10 @@ impl Evaluator {
     }
 
     /// Takes back the choice that a node has made as a draft.
+    ///
+    /// A draft is a node that was evaluated before it was sealed, so that a cycle could go on. It
+    /// stops being readable as a draft in any case. Its disjunctions and forks are kept, so that it
+    /// can choose again.
     pub(super) fn discard_draft(&mut self, node: Node) {
         let assumptions = &mut self.schedule.assumptions;
         if assumptions.drafted.is_empty()
@@ -172,6 +182,10 @@ impl Evaluator {
     }
 
     /// Runs the tasks of a node until all are done. If none can go on, returns what they wait for.
+    ///
+    /// A task is code that has to compute something before it can add conjuncts. The order in which
+    /// tasks finish decides the order in which loops visit fields, so the order of the passes must
+    /// not change. The tasks of a cycle that was just broken run before all others.
     fn run_tasks(&mut self, node: Node) -> Run<()> {
         let has_tasks = |eval: &Self| {
             eval.graph
@@ -221,6 +235,10 @@ impl Evaluator {
 
     /// Runs each task of a node for which `is_due` holds once, and removes those that finish.
     /// Returns whether any task finished.
+    ///
+    /// A task that has to wait stays in its place, and its wait is added to the node; only an
+    /// exceeded limit is returned as an error. Tasks that are added during the pass run in the same
+    /// pass if they are due.
     pub(super) fn run_pass(&mut self, node: Node, is_due: impl Fn(Task) -> bool) -> Run<bool> {
         let mut progress = false;
         let mut index = 0;
@@ -310,6 +328,10 @@ impl Evaluator {
     }
 
     /// Tries to seal a node and the targets of its references. Returns whether the node may settle.
+    ///
+    /// A node is sealed when no ancestor can add a conjunct to it. Its sources are the targets that
+    /// were not yet sealed when it copied their conjuncts, and that may therefore still pass on
+    /// more.
     fn seal_with_sources(&mut self, node: Node) -> Run<bool> {
         self.seal(node)?;
         let is_sealed = sealing::is_sealed(&self.graph, node);

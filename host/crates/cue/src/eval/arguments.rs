@@ -58,6 +58,10 @@ impl Evaluator {
 
     /// Evaluates the arguments of a call, of which the first belongs to the parameter at index
     /// `from`. The inner error is the result of the whole call: an error, or an unknown.
+    ///
+    /// `from` is 1 for a validator, whose first parameter is the value that it checks later, and
+    /// otherwise 0. Operand 0 is the function itself. An unknown argument does not end the loop, so
+    /// that an error in a later argument is still reported.
     pub(super) fn arguments(
         &mut self,
         function: Function,
@@ -217,6 +221,10 @@ impl Evaluator {
 
     /// Converts one member for [`Self::loose_tree`]. With `wraps`, its unknown and marked parts go
     /// through [`Self::member`].
+    ///
+    /// A part that is merely incomplete is passed as a handle to its node. A final error is
+    /// returned, and so is an unknown, unless `wraps` is set and the part is a struct that is more
+    /// than data. `is_element` says that the part belongs to a list.
     fn loose_part(
         &mut self,
         part: Node,
@@ -269,6 +277,10 @@ impl Evaluator {
     }
 
     /// The nodes of the arguments that need not be concrete, for the function to inspect.
+    ///
+    /// The result has one entry for each argument, which is `None` unless the parameter is loose
+    /// and the argument evaluates to a node. It is empty if the function returns a list or has no
+    /// loose parameter.
     pub(super) fn argument_nodes(
         &mut self,
         function: Function,
@@ -311,6 +323,9 @@ impl Evaluator {
     }
 
     /// Like [`Self::value_tree`], for a node that is evaluated already.
+    ///
+    /// All members are visited even if one has to wait, so that their questions are raised
+    /// together. A wait takes precedence over the inner error, which says why there is no value.
     fn value_tree_of_parts(&mut self, node: Node, wraps: bool) -> Run<Result<Value, NoValue>> {
         let node = self.graph.deref(node);
         if !self.graph.is_composite(node) {

@@ -129,6 +129,9 @@ impl FunctionHost<'_> {
 }
 
 impl Host for FunctionHost<'_> {
+    /// Checks `value` against `constraint` on a separate node. A check that is already running, or
+    /// too many nested checks, fail as a structural cycle. Given data, which the host has handed
+    /// over for checking, must not be completed by the constraint.
     fn accepts(&mut self, constraint: Node, value: &Value, demand: Demand) -> Result<(), Failure> {
         let check = (
             self.eval

@@ -243,6 +243,10 @@ impl Evaluator {
 
     /// Calls a function of a standard package. What the call reads is recorded separately, so that
     /// a function can reveal only its own arguments.
+    ///
+    /// The marks of wrapped members (unknown or secret parts that the function only moves around)
+    /// are withheld from the call, since the wrappers carry them into the result. An error or an
+    /// unknown has no wrappers, and so gets those marks itself.
     fn call_function(
         &mut self,
         expr: ExprId,

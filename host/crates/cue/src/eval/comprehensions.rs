@@ -31,6 +31,10 @@ enum ClausesOutcome {
 
 impl Evaluator {
     /// Runs the clauses of a comprehension, to find the frames that its body is evaluated in.
+    ///
+    /// A frame holds the variables of one iteration. A wait takes precedence over an error, and an
+    /// error over an unknown. No body is unified here, so the clauses can run again from the start
+    /// after a wait.
     fn clauses(&mut self, node: Node, id: ComprehensionId, env: FrameId) -> Run<ClausesOutcome> {
         let program = Arc::clone(&self.program);
         let Some(comprehension) = program.code.comprehension(id) else {
@@ -252,6 +256,10 @@ impl Evaluator {
     }
 
     /// Runs a comprehension of a struct, and unifies the struct with the body of each iteration.
+    ///
+    /// Everything that can wait must come before the first body is unified, because a task that
+    /// waits is run again from its start. If a clause is unknown, no iteration is unified, not even
+    /// a known one, and the struct becomes open-ended.
     pub(super) fn run_comprehension(
         &mut self,
         node: Node,

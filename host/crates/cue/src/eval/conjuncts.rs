@@ -20,6 +20,10 @@ const RECENT_CONJUNCTS: usize = 8;
 
 impl Evaluator {
     /// Unifies a node with its unprocessed conjuncts.
+    ///
+    /// Literals take effect at once, and anything that has to be computed only becomes a task.
+    /// Unifying can append conjuncts or enter this function again, so `processed` is advanced first
+    /// and the list is read anew each time.
     pub(super) fn expand(&mut self, node: Node) -> Run<()> {
         loop {
             let data = self.graph.node(node);
@@ -304,6 +308,9 @@ impl Evaluator {
     }
 
     /// Unifies a conjunct with a node that may be settled already.
+    ///
+    /// Unlike `add_conjunct`, this does not store the conjunct in the node. It is for a conjunct
+    /// that the target of one of the node's references has got after that reference was followed.
     fn unify_late(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
         let node = self.graph.deref(node);
         self.changes.note_conjunct(&self.graph, node, conjunct.expr);

@@ -94,6 +94,11 @@ impl Evaluator {
 
     /// Decides the disjunctions of a node as far as possible. Returns whether the node got a
     /// conjunct.
+    ///
+    /// The cheap ways come first: ruling branches out without evaluating them, and then combining
+    /// plain scalars. Only after that is each branch tried on a fork, a copy of the node. If forks
+    /// exist from an attempt that had to wait, evaluation resumes with those. After true, the
+    /// caller must expand the node and call this again.
     pub(super) fn settle_disjunctions(&mut self, node: Node) -> Run<bool> {
         let Some(state) = self.graph.state(node) else {
             return Ok(false);
@@ -196,6 +201,10 @@ impl Evaluator {
 
     /// If the tasks of a struct are in a cycle with its choice: takes the only remaining branch, or
     /// leaves the tasks to the forks. Returns whether the node can go on.
+    ///
+    /// This applies only to nodes that the scheduler has put in `early_choices`. A fork is a copy
+    /// of the node with one branch chosen. It starts from the node's conjuncts and so creates the
+    /// same tasks again, which is why the node can drop its own.
     pub(super) fn choose_early(&mut self, node: Node) -> Run<bool> {
         if !self.graph.is_choosing(node) || !self.schedule.assumptions.early_choices.contains(&node)
         {
@@ -446,6 +455,10 @@ impl Evaluator {
 
     /// Stores the remaining disjuncts, each with whether it is a default. A single disjunct becomes
     /// the value of the node. Returns whether the node got a scalar, a kind or an error.
+    ///
+    /// An empty list fails the node. A single disjunct that is a fork replaces the node by
+    /// forwarding, and the result is then false. A draft is a node that is evaluated before it is
+    /// sealed, to break a cycle.
     fn set_disjuncts(&mut self, node: Node, all: &[(Disjunct, bool)]) -> Run<bool> {
         // A draft keeps its disjunctions and forks, because it will choose again.
         if all.len() > 1

@@ -173,6 +173,9 @@ impl Evaluator {
     /// Whether a node certainly conflicts with the `target` of a branch. If the branch is a
     /// reference, `reference` has whether it names a definition, and its disjunction. Closedness is
     /// then checked too.
+    ///
+    /// True drops the branch without trying it on a fork, so it must hold for every instance of the
+    /// target and in any order of answers. False is always safe, and only costs a fork.
     fn conflicts_node(
         &mut self,
         node: Node,
@@ -411,6 +414,10 @@ impl Evaluator {
     }
 
     /// The error of the field that rules out a struct branch; a discriminator is preferred.
+    ///
+    /// A discriminator is a field to which the branch gives a concrete scalar, such as `kind: "a"`.
+    /// This only words the error for a branch that is already ruled out. With `None`, the caller
+    /// looks for another explanation.
     fn conflicting_field(
         &mut self,
         node: Node,

@@ -28,6 +28,11 @@ impl Evaluator {
     /// Evaluates the forks of a node and keeps those that do not fail. Incomplete forks are dropped
     /// too: the node is sealed, so nothing can complete them. Returns whether the node has changed
     /// and needs another round.
+    ///
+    /// A fork is a copy of the node with one branch chosen, and a leaf is a value that survives. A
+    /// fork with unfinished parts makes the node wait. Only if a cycle was broken by assuming the
+    /// node to be valid does such a fork count as surviving, and that assumption is recorded for
+    /// `crate::check`.
     pub(super) fn evaluate_forks(&mut self, node: Node) -> Run<bool> {
         let Some(forks) = self.graph.state(node).and_then(|state| state.forks.clone()) else {
             return Ok(false);
@@ -310,6 +315,10 @@ impl Evaluator {
     }
 
     /// Replaces a node by the chosen fork.
+    ///
+    /// From now on, `Graph::deref` leads from the node to the fork, and from each old field to the
+    /// fork's field of the same label. The demand for the node and its subscribers (the nodes that
+    /// referred to it before it was sealed) must move along, or they would miss the chosen branch.
     pub(super) fn forward(&mut self, node: Node, fork: Node) -> Run<()> {
         self.graph.node_mut(node).forward = fork;
         self.graph.node_mut(fork).presence = self.graph.node(node).presence;

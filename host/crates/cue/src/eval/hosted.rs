@@ -46,6 +46,10 @@ impl Evaluator {
 
     /// Marks a node as hosted, and records its owner. Returns the info for the fields of the
     /// template.
+    ///
+    /// The owner is the node that the host is asked about. It is `node` itself, unless the template
+    /// has arrived through a reference to another hosted node, of which `node` is then an alias.
+    /// The first owner that is recorded stays.
     pub(super) fn unify_host(&mut self, node: Node, kind: Text, info: InfoId) -> Run<InfoId> {
         self.tracer.activate();
         self.graph.set(node, Flags::HOSTED);
@@ -91,6 +95,11 @@ impl Evaluator {
 
     /// The node that readers see in place of a hosted node's field: the field unified with the
     /// host's answer.
+    ///
+    /// That node is the field's shadow. It is separate so that the body which the host reads never
+    /// contains the host's own answers. The shadow may not be evaluated yet. `None` means that
+    /// readers use the field itself, because it has a value or is no attribute of the hosted node
+    /// around it.
     pub(crate) fn answered(&mut self, node: Node) -> Run<Option<Node>> {
         if !self.tracer.is_active() {
             return Ok(None);
@@ -134,6 +143,11 @@ impl Evaluator {
     }
 
     /// Asks for a declared attribute that is not concrete. Returns whether the node changed.
+    ///
+    /// An attribute is a field that a `@host` template declares. The field inside its owner never
+    /// asks; its shadow (see `answered`) and the nodes that refer to it do. At most one answer is
+    /// taken per call, so the caller must repeat the call after true. An open question is returned
+    /// as a wait.
     pub(super) fn ask_if_needed(&mut self, node: Node) -> Run<bool> {
         let asked = self.graph.state(node).map_or(&[][..], |state| &state.asked);
         if !self.tracer.is_active() || asked.contains(&FAILED) {
@@ -246,6 +260,11 @@ impl Evaluator {
 
     /// The question for an attribute, or for the call of a function. `None` where the node has
     /// become unknown.
+    ///
+    /// `original` is the attribute, at `path` below the hosted node `owner`, and `node` is the node
+    /// that needs its value. There is only one question for each owner and path. `None` is also
+    /// returned after `node` has failed because the arguments of a function are not concrete.
+    /// `FAILED` keeps the node from asking again.
     fn ask(
         &mut self,
         node: Node,

@@ -410,6 +410,10 @@ impl Evaluator {
 
     /// Whether a constraint has come round to a regular field that has a running validator and no
     /// concrete value.
+    ///
+    /// `rounds` is how often one of the field's validators is already running further up the stack.
+    /// Recursion on real data ends when the data does, so only a field that stays incomplete counts
+    /// as a cycle.
     fn recurs_without_data(&mut self, field: Node, constraint: Node) -> Run<bool> {
         let Some(state) = self.graph.state(field) else {
             return Ok(false);

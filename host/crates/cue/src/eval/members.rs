@@ -23,6 +23,11 @@ pub(super) struct WrappedMembers {
 
 impl Evaluator {
     /// Reads a part of an argument, and wraps it if it is unknown or marked.
+    ///
+    /// A wrapper is a node that holds the part's value together with its trace, so that a function
+    /// can move the part around without its whole result becoming unknown or secret. The call still
+    /// depends on the part, but the marks go to `withheld`, which `call_function` applies if the
+    /// call yields no value.
     pub(super) fn member(
         &mut self,
         part: Node,

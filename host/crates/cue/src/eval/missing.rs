@@ -115,6 +115,10 @@ impl Evaluator {
 
     /// Makes a node that is about to settle unknown if it has a default in place of an input. An
     /// open list or a struct is its own default.
+    ///
+    /// An input is a tag that is not set, or a required field that is absent. A node that depends
+    /// on one is entered in `lacking` even if it has no default, so that its readers can name the
+    /// input. A scalar or a fork keeps its value, and is entered in `unchecked` instead.
     pub(super) fn check_inputs(&mut self, node: Node) -> Run<()> {
         if self.missing.required.is_empty() && self.missing.tags.is_empty() {
             return Ok(());

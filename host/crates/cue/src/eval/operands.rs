@@ -117,6 +117,10 @@ impl Evaluator {
     }
 
     /// The value of a node, resolved to its default.
+    ///
+    /// `Operand::Node` stands for a struct, a list or a value that is not concrete. It can also be
+    /// an unfinished node that is read to break a deadlock, so callers that need all fields must
+    /// call `ensure_arcs`.
     pub(super) fn value_of(&mut self, node: Node) -> Run<Operand> {
         let node = self.read_answered(node)?;
         if !self.effects.is_empty() && !self.is_evaluated(node) && self.graph.is_composite(node) {

@@ -277,6 +277,10 @@ impl Evaluator {
     }
 
     /// Evaluates `operand == _|_` or `operand != _|_`, which test whether the operand is an error.
+    ///
+    /// An absent or incomplete value counts as an error too. The result is unknown if an answer or
+    /// a missing input decides the test. A field that a waiting task may still add is either
+    /// assumed to be absent, which is verified when evaluation ends, or reported as a cycle.
     fn compare_bottom(
         &mut self,
         operand: ExprId,

@@ -203,6 +203,11 @@ impl Evaluator {
     /// Judges a clause that has used an outdated value, by replaying its comprehension. Any other
     /// code is wrong. `is_direct` is false for a read through a `let`, which serves all iterations
     /// of the comprehension.
+    ///
+    /// An outdated value is one that has changed since it was read, which can happen after a cycle
+    /// was broken. A replay runs the clauses again on the final values, and adds nothing. The read
+    /// is harmless if the result already has all that the replay gives, and any iteration that is
+    /// gone or has other variables is explained by the comprehension's own change.
     fn judge_clause(
         &mut self,
         outdated: OutdatedRead,

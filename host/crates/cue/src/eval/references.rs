@@ -18,6 +18,11 @@ use crate::{Kinds, Node};
 impl Evaluator {
     /// Unifies a node with the conjuncts of a reference's target. `definition` says whether the
     /// path to the target names a definition, which closes the node.
+    ///
+    /// No value is copied: each conjunct of the target is unified again in `node`. If the target
+    /// can still get conjuncts, the node subscribes to it and cannot settle before the target is
+    /// sealed. The checks that wait for the target must stay ahead of the cycle detection and the
+    /// subscription, because a task that waits runs again from its start.
     pub(super) fn unify_reference(
         &mut self,
         node: Node,

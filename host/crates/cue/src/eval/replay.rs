@@ -71,6 +71,11 @@ impl<'e> Replay<'e> {
 
     /// Compares the iterations that a comprehension has on the final values with those that it has
     /// run.
+    ///
+    /// The comprehension has read a value that changed afterwards. `ReplayOutcome::Incomplete`
+    /// means that a new iteration would add something that the result lacks. Old and new iterations
+    /// are matched by the keys of their loops. The new ones must be checked first, because
+    /// `expects_nothing` changes the meaning of `already_has` for the rest of the replay.
     fn compare(&mut self, rule: ComprehensionUse) -> Run<ReplayOutcome> {
         let program = Arc::clone(&self.eval.program);
         let Some(code) = program.code.comprehension(rule.id) else {
@@ -298,6 +303,9 @@ impl<'e> Replay<'e> {
     }
 
     /// Whether unifying a node with an expression would leave its value as it is.
+    ///
+    /// With `expects_nothing`, the question is instead whether the expression declares no value at
+    /// all, as a body does whose inner conditions are all false.
     fn already_has(&mut self, node: Node, expr: ExprId, env: FrameId) -> Run<bool> {
         self.eval.step(node, expr)?;
         self.eval.try_settle(node)?;

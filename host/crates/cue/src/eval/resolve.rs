@@ -242,6 +242,10 @@ impl Evaluator {
     }
 
     /// The inline node of an operand that is not a reference, cached by expression and frame.
+    ///
+    /// The node is not evaluated here, and is none of the fields of its parent `at`. A task that
+    /// had to wait runs again from its start, and must find the same node to make progress. An
+    /// operand that nests within itself too often comes back with a structural cycle.
     pub(crate) fn inline_node(&mut self, expr: ExprId, env: FrameId, at: Node) -> Node {
         let fork = versions::fork_around(&self.graph, expr, env, at);
         if let Some(node) = self.memo.inline.get(&(expr, env, fork)) {
@@ -300,6 +304,10 @@ impl Evaluator {
     }
 
     /// Resolves `node.label` for the reader `at`. `expr` gives the position of errors.
+    ///
+    /// An existing field is returned without being evaluated. The selection waits if the struct may
+    /// still choose another variant, or if the field is missing and may still be added. The flag in
+    /// `Target::Node` says whether `label` is a definition.
     fn select(&mut self, node: Node, label: Label, expr: ExprId, at: Node) -> Run<Target> {
         let mut node = self.graph.deref(node);
         let mut found = None;
@@ -426,6 +434,10 @@ impl Evaluator {
 
     /// The result of selecting a field that a node does not have: an error, an unknown if an answer
     /// may add the field, or the stand-in for an unset attribute.
+    ///
+    /// Call this only once the field is known or assumed to stay absent; the read is recorded so
+    /// that `crate::check` can verify that. The error is final only if no further unification could
+    /// add the field, as in a closed struct, and is incomplete otherwise.
     fn result_for_absent_field(
         &mut self,
         node: Node,

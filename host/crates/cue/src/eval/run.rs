@@ -24,6 +24,10 @@ impl Evaluator {
 
     /// Whether the running task may read an unsettled node as a draft. Makes it one if that is
     /// within the accepted risk.
+    ///
+    /// A draft is a node that is evaluated although it is not sealed, which means that a waiting
+    /// task may still add to it. Only the readers for which a cycle was broken may use it. A node
+    /// that waits for anything besides its seal does not become a draft here.
     fn read_draft(&mut self, node: Node) -> Run<bool> {
         let node = self.graph.deref(node);
         let reader = self.reader();
@@ -59,6 +63,10 @@ impl Evaluator {
 
     /// Advances a node unless it is settled, running, still waiting or too deep; then wakes its
     /// waiters or parks it.
+    ///
+    /// `Ok` means that the node is settled or at least has its scalar; readers of fields need
+    /// `ensure_arcs`. A parked node is one that is set aside until one of its waits ends. The state
+    /// of the outer reader is saved around `advance`, and must be restored on every path.
     fn attempt(&mut self, node: Node) -> Run<()> {
         let data = self.graph.node(node);
         if data.phase == Phase::Settled {

@@ -169,6 +169,11 @@ impl Evaluator {
     /// Applies the effects of skipped code to a node that is about to settle. A value that the code
     /// might have changed becomes unknown, and a struct or list that it might have added to becomes
     /// open-ended.
+    ///
+    /// Code is skipped if it depends on an unknown or is incomplete, and an effect is a value that
+    /// it might have unified with the node. A scalar is left alone, since more conjuncts cannot
+    /// change it. A struct stops being open-ended if the skipped code turns out to have no member
+    /// to add.
     pub(super) fn apply_effects(&mut self, node: Node) {
         self.effects.inherit(&mut self.graph, node, node);
         let data = self.graph.node(node);
@@ -248,6 +253,9 @@ impl Evaluator {
 
     /// Makes a disjunction unknown if skipped code or an unknown field decides it. Returns whether
     /// it did.
+    ///
+    /// This clears the disjuncts, so that no reader takes a default that the real value might rule
+    /// out. An effect that the default variant allows does not decide the choice.
     fn leave_undecided(&mut self, node: Node) -> bool {
         // The node that a fork belongs to decides among the branches of all its disjunctions.
         if self

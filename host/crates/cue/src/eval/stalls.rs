@@ -98,6 +98,10 @@ impl Evaluator {
 
     /// Works on whatever can end the waits of a node's tasks, or of `only` some. If nothing can,
     /// breaks their cycles. Returns whether the tasks should run again.
+    ///
+    /// A stall is a struct whose tasks all wait, some for its own fields. `only` of `None` means
+    /// all tasks. `retried` must be kept between calls: each node gets one more try per wait, and
+    /// cycles are broken only when no such try is left.
     pub(super) fn end_stall(
         &mut self,
         node: Node,
@@ -144,6 +148,11 @@ impl Evaluator {
 
     /// Runs the tasks of broken cycles until one has finished, so that the others then run in the
     /// order in which they are written. Returns whether a task has finished.
+    ///
+    /// The scheduler lists those tasks in `assumptions.first` when it breaks a cycle. A round in
+    /// which none finishes may break a further cycle, whose tasks join the next round. The tasks
+    /// are sorted only once, and not when they resume after an answer, because their order decides
+    /// the order of fields.
     pub(super) fn run_broken_cycles(&mut self, node: Node, retried: &mut Retried) -> Run<bool> {
         let mut tasks = Set::default();
         let assumptions = &mut self.schedule.assumptions;

@@ -89,6 +89,11 @@ impl Evaluator {
     }
 
     /// Unifies a literal again for another occurrence, so that its fields have evidence there too.
+    ///
+    /// An occurrence is one use of a definition or one embedding, and a closed struct allows a
+    /// field only if the field has a conjunct (its evidence) from an occurrence that the struct
+    /// accepts. The literal's first frame is reused, so that its references and `let`s stay the
+    /// same.
     fn repeat_evidence(&mut self, node: Node, literal: StructId, conjunct: Conjunct) -> Run<()> {
         let now = self.graph.timeline.now();
         // The literals of the node are scanned twice.

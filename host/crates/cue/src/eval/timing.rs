@@ -187,6 +187,10 @@ impl Evaluator {
 
     /// The context in which a node is unified with a conjunct of `source`, which is either the node
     /// itself or the target of a reference.
+    ///
+    /// `reference` is the step of the reference or fork that brings the conjunct, or `StepId::NONE`
+    /// if there is none. A copy gets an event of its own only if the original conjunct follows from
+    /// an answer. This also advances the node's own clock.
     pub(super) fn conjunct_context(
         &mut self,
         node: Node,

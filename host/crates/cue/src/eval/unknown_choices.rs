@@ -139,6 +139,10 @@ impl Evaluator {
 
     /// The cause of a check that `own` may still fail, and that its counterpart in `other_variant`
     /// does not make.
+    ///
+    /// The counterpart is the field at the same path in the other variant, or `None` if there is no
+    /// such field. The result is the trace of the unknowns behind the check. `None` means that this
+    /// field cannot fail unless the other variant fails too, so it does not decide the choice.
     fn unshared_check_of(&mut self, own: ComparedNode, other_variant: Node) -> Option<TraceId> {
         let mut checks = self.open_checks(own);
         if checks.values.is_empty() && checks.demands.is_empty() {
@@ -319,6 +323,10 @@ impl Evaluator {
     }
 
     /// Adds what skipped code might do to a node, if that could make it fail.
+    ///
+    /// An effect is a value that the skipped code might have unified with the node. If it would be
+    /// an error there, the node demands that the code stays skipped. Otherwise it may count as one
+    /// more value, which can conflict with the node's other values.
     fn add_effect(&mut self, own: ComparedNode, id: EffectId, checks: &mut OpenChecks) {
         let node = own.node;
         let cause = self.effects.cause_of(id);

@@ -18,6 +18,11 @@ use crate::program::{Declared, ExprId, FieldDeclaration, Presence};
 impl Evaluator {
     /// The stand-in for a field that `node` lacks, if a template declares it and `reader` may ask
     /// for it.
+    ///
+    /// A stand-in is a node for an optional field that a hosted node does not set. The host is
+    /// asked for it, but it is no member of the struct. Except for a `@view()` field, a test for
+    /// presence and the owner's own body get `None`, so that they give the same result before and
+    /// after the object exists.
     pub(crate) fn stand_in(&mut self, node: Node, label: Label, reader: Node) -> Run<Option<Node>> {
         let Some((node, literal, field)) = self.declaration_of_unset(node, label) else {
             return Ok(None);

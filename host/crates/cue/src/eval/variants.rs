@@ -35,6 +35,11 @@ pub(super) enum ChoicePosition {
 impl Evaluator {
     /// Makes a choice unknown if a missing input, a mistake or unfinished code would decide it.
     /// Call this once all forks are evaluated. Returns whether the node has become unknown.
+    ///
+    /// CUE drops a branch that fails for any reason, so a typo or an unset input would silently
+    /// select another variant. `has_failures` says whether any fork (a copy of the node with one
+    /// branch chosen) has failed. After true, the node has no forks or disjunctions left, and its
+    /// trace names the error.
     pub(super) fn withhold_choice(
         &mut self,
         node: Node,

@@ -31,6 +31,8 @@ const BATCH: usize = 32;
 ///
 /// # Errors
 /// Fails if the output exceeds the session's remaining budget.
+///
+/// `None` is also returned for a value that is nested more than 400 levels deep.
 pub fn pretty_node(session: &mut Session, node: Node) -> Result<Option<String>, LimitExceeded> {
     let room = session.room();
     let mut writer = JsonWriter::new(session.graph(), room);
@@ -157,6 +159,9 @@ impl<'g> JsonWriter<'g> {
     /// Like [`Self::parts`], on two threads. This thread takes batches from the front and a helper
     /// from the back until they meet, so neither waits long for the other. If the helper cannot
     /// start, this thread writes everything.
+    ///
+    /// Both threads must cut `parts` into the same batches. The shared counter hands out exactly
+    /// one turn for each batch, so none is written twice or left out.
     fn parts_on_two_threads(&mut self, parts: &[Node], depth: usize) -> Result<(), WriteFailure> {
         let taken = AtomicUsize::new(0);
         let take = |_: &&[Node]| taken.fetch_add(BATCH, Ordering::Relaxed) < parts.len();

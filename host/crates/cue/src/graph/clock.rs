@@ -123,7 +123,6 @@ impl Time {
 
         // If the task needs the result of a later task of its own node, it has to wait for a pass
         // after that task.
-        // It needs the result of another task of its node, whose turn comes after its own.
         if (inputs.round, inputs.node) == (self.round, self.node) && inputs > self {
             self.wake = inputs.wake;
             self.pass = self.pass_from(inputs.pass);

@@ -65,6 +65,10 @@ impl Copies {
     }
 
     /// Decides which fields of a settled node can stay unevaluated, and records the decision.
+    ///
+    /// A node that is only a reference to a finished, valid value skips all fields, which are then
+    /// read from that original. A copy in braces or in a definition is "reordered": it has a field
+    /// order of its own, so its regular fields and elements must still be evaluated.
     fn skip(&mut self, graph: &Graph, node: Node) -> SkippedFields {
         // A node settles again if it gets another conjunct.
         self.originals.remove(&node.0);

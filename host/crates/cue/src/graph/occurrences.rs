@@ -265,6 +265,10 @@ impl Occurrences {
 
     /// Whether the closed struct of `requirement` allows a field that is declared in the occurrence
     /// `evidence`. See [`crate::rules::closedness`].
+    ///
+    /// An occurrence is one use of a definition or one embedding, and they form a tree. Evidence
+    /// from inside `requirement` is always accepted. Evidence from outside is accepted only if
+    /// `requirement` is embedded, as `#A` is in `{#A, b: 1}`.
     pub(crate) fn accepts_evidence(
         &self,
         requirement: OccurrenceId,
@@ -284,8 +288,6 @@ impl Occurrences {
         // Both occurrences climb to their common ancestor. The evidence is accepted if the
         // requirement is that ancestor, or if the last step up from the requirement is an
         // embedding.
-        // Both climb to their common ancestor. What counts is the last step from the requirement,
-        // if there is one.
         let mut low = requirement;
         let mut other = evidence;
         let mut depth = self.get(low).depth;

@@ -99,6 +99,10 @@ impl Graph {
     /// The tasks of a node that may declare something at `path` below it, and possibly others. If
     /// the tasks are indexed, only the first of those that run the same code is returned. Each
     /// returned task counts as a visit.
+    ///
+    /// An empty `path` gives every task in queue order, whether or not there is an index. Otherwise
+    /// only the first label is used, so callers must check for themselves whether a task reaches
+    /// the path.
     pub(crate) fn tasks_near(&self, node: Node, path: &[Label]) -> impl Iterator<Item = &Task> {
         let (all, indexed) = match (self.state(node).map(|state| &state.tasks), path.first()) {
             (Some(tasks), Some(first)) if tasks.is_indexed => {
@@ -163,6 +167,10 @@ impl Graph {
     }
 
     /// The keys under which a task is indexed.
+    ///
+    /// `TaskKey::Any` is the safe fallback when the labels cannot be listed. A missing key would
+    /// hide the task from `tasks_near`, and a field could then settle before the task has added to
+    /// it.
     fn index_keys(&self, task: TaskCode) -> Vec<TaskKey> {
         let code = self.code();
         // An exempt field concerns all others.

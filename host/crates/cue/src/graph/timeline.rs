@@ -284,6 +284,10 @@ impl Timeline {
     /// Computes when a task finishes, from the first pass that it can run in, the clock at which it
     /// was `made`, and the clock of its `inputs`. Late fields count as present from the first round
     /// on.
+    ///
+    /// A late field is one that was declared because of an answer. Logical time advances in rounds,
+    /// one for each source (hosted node) that has answered, and round 0 means that no answer is
+    /// needed.
     pub fn finish(&self, start: Time, made: Clock, mut inputs: Clock) -> Time {
         // What a pattern has brought happens as soon as its field is there.
         if inputs.time.round == 0 {
@@ -446,6 +450,10 @@ impl Timeline {
 
     /// Records an event that follows from `cause`, and computes its clock and time. Returns its
     /// step.
+    ///
+    /// The clock says which answers a reader of the result needs, and the time is the event's own
+    /// place in logical time. Neither may depend on the order in which answers really arrived,
+    /// because the order of fields is derived from them.
     pub fn push_event(&mut self, cause: StepId, event: TimelineEvent) -> StepId {
         let cause = if cause == StepId::NONE {
             self.push_step(cause)
@@ -565,6 +573,10 @@ impl Timeline {
     }
 
     /// Notes that the running work declares a field of a node. Returns the context for its value.
+    ///
+    /// `is_new` says whether this declaration has created the field, and `nodes` is the current
+    /// number of nodes in the graph. Only late fields, which were created by work that follows from
+    /// an answer, get a list of declarations.
     pub fn note_declaration(
         &mut self,
         node: Node,

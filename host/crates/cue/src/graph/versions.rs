@@ -65,6 +65,10 @@ pub(crate) fn same_frame(graph: &Graph, a: FrameId, b: FrameId) -> bool {
 
 /// Compares two environments scope by scope, from the innermost outwards. `depth` bounds the
 /// recursion through the environments of operands.
+///
+/// Each fork (a copy of a node that tries one branch of a disjunction) creates its own frames, so
+/// equal scopes can have different ids. Reaching either limit, on scopes or on depth, counts as
+/// different.
 fn same_frame_at(graph: &Graph, mut a: FrameId, mut b: FrameId, depth: u32) -> bool {
     for _ in 0..10_000 {
         if a == b {
@@ -117,6 +121,9 @@ fn corresponds(graph: &Graph, first: Frame, second: Frame, depth: u32) -> bool {
 }
 
 /// The fork of `node` that encloses `at`, while its branches are being tried; otherwise `node`.
+///
+/// A fork is a copy of `node` that tries one branch of its disjunction. Code inside the fork that
+/// refers to `node` has to see that branch, and not the undecided original.
 pub(crate) fn own_version(graph: &Graph, node: Node, at: Node) -> Node {
     if !graph.has(at, Flags::FORKED) || graph.state(node).is_none_or(|state| state.forks.is_none())
     {
@@ -148,6 +155,12 @@ pub(crate) fn innermost_fork(graph: &Graph, at: Node) -> Node {
 /// The fork around `at`, if the operand `expr` comes from a frame outside of that fork and may
 /// refer to it by name. The operand's value is then cached for that fork alone. Returns `NO_NODE`
 /// otherwise.
+///
+/// A fork is a copy of a node that tries one branch of a disjunction, and the frames of `env` are
+/// the lexical scopes of `expr`. The result is part of the key under which `Evaluator::inline_node`
+/// caches the operand. Inside a fork, the name of the forked node resolves to that fork, so other
+/// forks must not share such an operand. An operand whose frame is inside the fork needs no extra
+/// key, because its `env` already differs between forks.
 pub(crate) fn fork_around(graph: &Graph, expr: ExprId, env: FrameId, at: Node) -> Node {
     if !graph.has(at, Flags::FORKED) {
         return NO_NODE;

@@ -10,6 +10,11 @@ use crate::{Kinds, Node};
 
 /// The template declarations by which a node may be asked for, including those that came through
 /// references.
+///
+/// A template is a struct with `@host(kind)`, and a node that is unified with one is hosted. A
+/// field that the template declares as present is askable: if it is not concrete, the host is asked
+/// for its value. In each result, `owner` is the hosted node, and `via` is the field that the
+/// declaration was copied from, or `NO_NODE`. The list is empty for plain CUE.
 pub(crate) fn askable(graph: &Graph, tracer: &Tracer, node: Node) -> SmallVec<[ConjunctInfo; 2]> {
     if !tracer.is_active() {
         return SmallVec::new();
@@ -74,6 +79,9 @@ pub(crate) fn awaits_members(graph: &Graph, node: Node) -> bool {
 
 /// Whether the declaration `other` arrived through the field that `one` came through. That field
 /// then asks the host.
+///
+/// The `via` of a declaration is the field that a reference has copied it from. The result is false
+/// if `one` was not copied, in which case its `via` is `NO_NODE`.
 pub(crate) fn forwards(graph: &Graph, one: ConjunctInfo, other: ConjunctInfo) -> bool {
     let via = if one.via == NO_NODE {
         None
@@ -97,6 +105,11 @@ pub(crate) fn is_only_declared(graph: &Graph, node: Node) -> bool {
 }
 
 /// The type that a template declares for the attribute which a node is or refers to.
+///
+/// An attribute is a field that a `@host` template declares, and the conjuncts from such a template
+/// are those whose `hosted` is not `Hosted::No`. The node's own conjuncts are searched first, and
+/// then those of each field (`via`) from which a reference has brought such a declaration. The
+/// first match is the type. `None` means that no template is involved.
 pub(crate) fn declared_type(graph: &Graph, tracer: &Tracer, node: Node) -> Option<ExprId> {
     let declared = |node: Node| {
         graph
@@ -115,6 +128,10 @@ pub(crate) fn declared_type(graph: &Graph, tracer: &Tracer, node: Node) -> Optio
 }
 
 /// Records a declaration by which a node may be asked for, once per owner and field.
+///
+/// `info` belongs to a conjunct that a `@host` template declares and that has reached `node`
+/// through a reference. Such conjuncts are unified without being stored in the node, so `askable`
+/// could not find them otherwise.
 pub(crate) fn note_askable(graph: &mut Graph, node: Node, info: ConjunctInfo) {
     let askable = &mut graph.state_mut(node).askable;
     if !askable

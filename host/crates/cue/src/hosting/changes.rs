@@ -65,6 +65,10 @@ impl HostChanges {
 
     /// Call this before a node gets the conjunct `expr`. If the node had settled in an earlier run,
     /// remembers its value, so that [`Self::end_run`] can tell whether it has changed.
+    ///
+    /// A run is one call of `Session::run`, after which the host may act on settled values. A node
+    /// without a scalar, a default or members had no value to act on, and is ignored. If several
+    /// conjuncts arrive, the first summary is kept.
     pub fn note_conjunct(&mut self, graph: &Graph, node: Node, expr: ExprId) {
         let run = self.settled_in.get(node.0 as usize);
         if graph.node(node).phase != Phase::Settled || run.is_none_or(|run| *run >= self.runs) {

@@ -25,6 +25,10 @@ pub(crate) fn is_in_body(graph: &Graph, node: Node) -> bool {
 
 /// Whether a node is inside `owner`, or inside an alias of `owner` that is not part of another
 /// hosted node.
+///
+/// `owner` is a hosted node, which is one that is unified with a `@host` template. An alias is a
+/// node that has become hosted by referring to `owner`. An alias inside another hosted node is an
+/// input of that node, so its fields read the owner from outside.
 pub(crate) fn is_own(graph: &Graph, node: Node, owner: Node) -> bool {
     let owner = graph.deref(owner);
     let mut at = node;
@@ -48,6 +52,10 @@ pub(crate) fn is_own(graph: &Graph, node: Node, owner: Node) -> bool {
 }
 
 /// The owner of the body that a node is a field of, at any depth and also through an alias.
+///
+/// The owner is the node that a `@host` template was first unified with, and an alias is a node
+/// that refers to it. Returns `None` if the path from the hosted node has a label other than a
+/// regular field or an index, or if the owner is in a template, a `let` or an operand.
 pub(crate) fn owner_of_field(graph: &Graph, node: Node) -> Option<Node> {
     let is_data =
         |at: &Node| graph.node(*at).label.is_regular() || graph.node(*at).label.is_index();

@@ -27,6 +27,10 @@ impl SensitiveValues {
     }
 
     /// Notes that a node is unified with a conjunct, which may declare the node as sensitive.
+    ///
+    /// `via` is the field that a reference has copied the conjunct from. A struct that arrives in
+    /// that way does not declare this node as sensitive, unless it is also one of the node's own
+    /// conjuncts.
     pub(super) fn note(
         &mut self,
         graph: &Graph,

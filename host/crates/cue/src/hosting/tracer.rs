@@ -203,6 +203,9 @@ impl Tracer {
 
     /// A copy of `info` with the reads of the running task added as a guard, or `info` itself if
     /// the task has read nothing.
+    ///
+    /// A guard is an answer that decides whether a value exists, rather than what it is. Use the
+    /// result for the conjuncts that a condition, a loop or a computed label adds.
     pub(crate) fn guarded(&mut self, graph: &mut Graph, info: InfoId) -> InfoId {
         if self.reads() == TraceId::NONE {
             return info;

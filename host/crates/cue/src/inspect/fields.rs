@@ -68,6 +68,9 @@ fn class(label: Label) -> Option<FieldClass> {
 }
 
 /// The optional fields of a node that are not set, as unevaluated nodes.
+///
+/// The evaluator creates no arc for a plain optional field, so this adds the missing arcs to
+/// `node`. They stay optional, and do not change its value.
 pub(super) fn optional_fields(eval: &mut Evaluator, node: Node) -> Vec<Node> {
     let node = eval.graph.deref(node);
     let program = Arc::clone(&eval.program);

@@ -50,6 +50,10 @@ pub enum Holds {
 impl Gap {
     /// Whether the gap might hold, at any depth, a value whose outline `is_wanted`. Definitions are
     /// searched only where they are used.
+    ///
+    /// A gap is a part of a node that skipped code might have added, and an outline lists the kinds
+    /// and members of such unevaluated code. Each expression and node is visited once, which ends
+    /// recursive definitions. A match takes precedence over `Holds::CannotTell`.
     pub(crate) fn search(
         &self,
         graph: &Graph,

@@ -138,6 +138,10 @@ impl<'g> ArrivalSorter<'g> {
     }
 
     /// Sorts arcs by the logical time of their first declarations.
+    ///
+    /// A field that no answer has led to has no recorded declarations, and is placed by its node
+    /// number. A field with several declarations is listed once for each, and keeps the earliest
+    /// place.
     fn arcs(&self, arcs: &[Node]) -> Vec<Node> {
         let mut declarations = Vec::new();
         for &arc in arcs {
@@ -198,6 +202,10 @@ impl<'g> ArrivalSorter<'g> {
     }
 
     /// The position of a step, computed from the positions of its causes and then cached.
+    ///
+    /// A position is a sort key that must be the same in whatever order the host answers. The index
+    /// of the step comes last in the key, so that steps with the same cause keep the order in which
+    /// they were recorded.
     fn position_of(&self, step: StepId) -> Rc<StepPosition> {
         if let Some(known) = self.places.borrow().get(&step) {
             return Rc::clone(known);
@@ -259,6 +267,14 @@ impl<'g> ArrivalSorter<'g> {
 
     /// The position of a task that was created at `cause` and has read values with the clock
     /// `inputs`. A task that had to wait starts a new batch.
+    ///
+    /// `cause` is the position of the step that created the task, and `start` has the first pass in
+    /// which the task can run. The key starts with the time at which the task finishes: the round
+    /// (how many sources have answered), the wake (which run of a node after that answer), the
+    /// level of the node, the pass over its tasks and the generation. The key of `cause` breaks
+    /// ties, and the round must stay first because `combine` replaces that element. A batch is a
+    /// run of steps with no wait for the host between them, whose real order can be trusted; a
+    /// batch of `None` is inherited.
     fn task(&self, step: StepId, cause: &StepPosition, start: Time, inputs: Clock) -> StepPosition {
         // An answer that is there may not have reached the task's input yet.
         let waits = !self.timeline.is_subset(inputs.answers, cause.answers)
@@ -280,6 +296,11 @@ impl<'g> ArrivalSorter<'g> {
 
     /// The position of a step that copies a conjunct to the node `to`, given the positions of the
     /// reference and of the original conjunct.
+    ///
+    /// The copy happens at the later of the two positions. If the original comes in a later round,
+    /// the copy had to wait for it, and so starts a new batch (a run of steps with no wait for the
+    /// host between them). Every key must start with the round, which counts the sources that have
+    /// answered.
     fn copy(
         &self,
         step: StepId,
@@ -321,6 +342,11 @@ impl<'g> ArrivalSorter<'g> {
     /// The position of a step that applies a constraint to `field`, which happens once both are
     /// there. If the field comes later, `is_first` puts the constraint before the field's
     /// declaration.
+    ///
+    /// `constraint` is the position of the pattern, `...T` or optional field. The field exists from
+    /// its earliest declaration on, and only declarations whose answers are certain to have arrived
+    /// are considered. If another declaration could have come first, the batch is `None`, so that
+    /// the key alone decides the order.
     fn constraint(
         &self,
         step: StepId,
@@ -373,6 +399,10 @@ impl<'g> ArrivalSorter<'g> {
 
     /// The position of a step that needs two others, and so happens at the `later` one. `side` is
     /// [`BEFORE`] or [`AFTER`].
+    ///
+    /// The key is that of `later` with its round brought up to date, then `side`, then the key of
+    /// `earlier`. The step starts a new batch, whose parts keep their real order, if `earlier`
+    /// needs an answer that `later` does not. If either batch is `None`, so is the result's.
     fn combine(
         &self,
         step: StepId,

@@ -90,6 +90,10 @@ impl FieldOrder {
     }
 
     /// Sorts the arcs of a node. The order is cached unless the node has computed labels or data.
+    ///
+    /// The exact key identifies the node's literals, whereas the structural key also matches other
+    /// literals with the same labels in the same relative positions. Anything that `compute` comes
+    /// to depend on must be added to both keys, or a node gets the order of another.
     fn cached(&self, graph: &Graph, data: OrderView<'_>, arcs: &[Node]) -> Vec<Node> {
         let computed = view::dynamic_arcs(graph, &data);
         if !computed.is_empty() || data.flags.contains(Flags::DATA) {

@@ -51,6 +51,10 @@ impl PrecedenceGraph {
 
 /// Adds edges between consecutive fields of each source, and from each group of sources to the
 /// next.
+///
+/// `sources` must be sorted by position. The members of one group, such as the operands of `&`, get
+/// no edges between each other, and neither do sources in different files. Each computed label
+/// takes its arc out of `computed`.
 pub(super) fn add_sources(
     graph: &Graph,
     sources: &[OrderSource],
@@ -96,6 +100,10 @@ pub(super) fn add_sources(
 /// Adds an edge from each of `previous` to the source's first field, and from each field to the
 /// next. `number` is the index of the source, and `explicit` says whether its group has an operand
 /// of `&` or several members. Returns the predecessors for the next group.
+///
+/// A source is a struct literal or data that declares fields. A field is passed over if this source
+/// has placed it already, or if an earlier source in the same file has and the group is not
+/// `explicit`.
 fn add_source(
     graph: &Graph,
     (number, source, explicit): (usize, &OrderSource, bool),

@@ -135,6 +135,10 @@ impl Code {
     }
 
     /// The kinds that an expression may have.
+    ///
+    /// This goes by the syntax alone, and gives `Kinds::TOP` for references, calls and anything
+    /// else that it cannot tell. Callers drop branches by the result, so it may have too many kinds
+    /// but never too few.
     pub(crate) fn possible_kinds(&self, expr: ExprId) -> Kinds {
         match self.expr(expr) {
             Expr::Null => Kinds::NULL,

@@ -79,6 +79,10 @@ fn cycle_below(graph: &Graph, node: Node, span: Span) -> Option<Node> {
 
 /// The node that is reached by following aliases at every level of the path of `node`. The
 /// reference at `span` is not followed.
+///
+/// An alias is a node that is only a reference, and so repeats the errors of its target. The path
+/// is walked from the root, and after each alias it continues in the target. If the target lacks
+/// the next field, the walk returns to the original path.
 fn shared_node(graph: &Graph, node: Node, span: Span) -> Node {
     let path: Vec<Node> = graph.ancestors(node).take(10_000).collect();
     let mut place = NO_NODE;

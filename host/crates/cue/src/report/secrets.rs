@@ -32,6 +32,9 @@ impl ErrorReporter<'_> {
 
     /// A diagnostic without the reason, if the reason could reveal a sensitive value. `None` if the
     /// error can be shown as it is.
+    ///
+    /// A reason that names only types is shown, unless a label in the path is secret too. The path
+    /// of a redacted error ends above the outermost label that may come from a secret.
     pub(super) fn redacted(&self, code: &str, data: &BottomData) -> Option<Diagnostic> {
         let names_types_only = matches!(
             data.reason,

@@ -180,6 +180,9 @@ pub(crate) fn same_disjunct(graph: &Graph, a: Disjunct, b: Disjunct) -> bool {
 
 /// The value of a fork as a disjunct: a plain scalar or kind if the fork has nothing else, and
 /// otherwise the fork itself.
+///
+/// A fork is a copy of a node with one branch chosen. Only the scalar or the kinds survive the
+/// conversion, so a fork that has any other content must stay a `Disjunct::Node`.
 pub(crate) fn as_disjunct(graph: &Graph, fork: Node) -> Disjunct {
     let data = graph.node(fork);
     let braces = |StructInfo { literal, .. }: &StructInfo| {
@@ -253,6 +256,10 @@ pub(crate) fn repetitions(
 }
 
 /// The default mark of a branch of a disjunction that has reached `node`.
+///
+/// A mark records whether the branch is the default. For a disjunction inside a branch of another,
+/// it also names that outer disjunction and branch, so that `defaults::resolve` can pass the
+/// default outwards.
 pub(crate) fn mark(
     graph: &Graph,
     node: Node,

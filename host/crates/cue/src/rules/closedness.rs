@@ -26,6 +26,10 @@ pub(crate) type OccurrenceList = SmallVec<[OccurrenceId; 8]>;
 
 /// Fails the fields of a node that one of its requirements does not allow. This first adds the
 /// requirements that the node inherits from its parent.
+///
+/// A requirement is one use of a definition or of `close` around the node. It allows a field if one
+/// of the field's conjuncts, or a `...`, comes from an occurrence that it accepts; that occurrence
+/// is the evidence. Call this only when the node has all its conjuncts, because a refusal is final.
 pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
     // A scalar has no fields that could inherit requirements.
     if !graph
@@ -326,6 +330,10 @@ fn requirements_above(graph: &Graph, node: Node) -> OccurrenceList {
 }
 
 /// Whether a requirement of the parent applies to the node too.
+///
+/// A requirement is one use of a definition that closes a struct, and the occurrence that a
+/// conjunct comes from is its evidence. In `{#A, b: {c: 1}}`, the literal that embeds `#A` is
+/// closed with it, so `b` inherits the requirement although `#A` does not declare `b`.
 fn closes_below(graph: &Graph, requirement: OccurrenceId, node: Node) -> bool {
     let data = graph.node(node);
     let inside = |evidence: OccurrenceId| graph.occurrences.is_ancestor(requirement, evidence);

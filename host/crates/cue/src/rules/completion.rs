@@ -37,6 +37,9 @@ pub(crate) fn note_loop(
 
 /// Notes a field whose label has just been computed, if a loop copies it from given data. That loop
 /// may belong to a struct further out, as in `for k, v in data {copy: (k): v}`.
+///
+/// `label` and `value` are the expressions of the field, which is declared in `literal`. Given data
+/// is what the host hands to the code for checking; other sessions have none, and nothing is noted.
 pub(crate) fn note_field(
     graph: &Graph,
     tracer: &mut Tracer,
@@ -108,6 +111,10 @@ pub(crate) fn missing_field<'g>(
 }
 
 /// The fields of a struct with given data that neither the data has, nor the code may add.
+///
+/// Given data is what the host hands to the code for checking, and what functions and loops derive
+/// from it. If a rule such as `size: 3` could add its field, it would pass on data that lacks the
+/// field. An empty result also means that the struct is not checked here.
 fn added_fields(graph: &Graph, given: &GivenData, node: Node) -> Vec<Node> {
     let Some(source) = given.structs.get(&node) else {
         return Vec::new();

@@ -38,6 +38,11 @@ pub(crate) enum CycleVerdict {
 
 /// Decides what happens with a reference from `node` to `target`: it is unified, adds nothing, or
 /// is postponed as cyclic. `info` is that of the referring conjunct.
+///
+/// A cyclic conjunct may constrain a node, but a node with only cyclic conjuncts is a structural
+/// cycle. The info that is returned goes to the copied conjuncts, and its list of references is
+/// what makes evaluation end. `CycleVerdict::Same` is also returned after the node has been failed
+/// here.
 pub(crate) fn detect(
     graph: &mut Graph,
     tracer: &Tracer,

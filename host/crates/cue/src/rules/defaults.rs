@@ -27,6 +27,10 @@ struct DisjunctionKey {
 }
 
 /// Adds combinations of branches to a leaf and drops dominated ones.
+///
+/// A leaf is a surviving value, and a combination is one choice of branches that yields it. A
+/// dominated combination takes no default that the other does not. Combinations beyond
+/// `MAXIMUM_COMBINATIONS` are silently dropped.
 pub(crate) fn add_combinations(leaf: &mut Leaf, combinations: Vec<Vec<DefaultMark>>) {
     for combination in combinations {
         if !leaf
@@ -154,6 +158,11 @@ fn is_narrowed(disjunction: DisjunctionKey, combination: &[DefaultMark]) -> bool
 }
 
 /// Propagates default marks outward from nested disjunctions, innermost first.
+///
+/// A combination has one mark for each disjunction that led to a value, which says whether the
+/// default branch was taken. The marks of a nested disjunction are removed, and merged into the
+/// mark of the disjunction around it if they count. The number and order of `combinations` must not
+/// change, because `resolve` matches them with `leaves` by position.
 fn fold_nested(combinations: &mut [Vec<DefaultMark>], leaves: &[Leaf]) {
     loop {
         // A disjunction is ready once no remaining disjunction is nested in it.

@@ -222,6 +222,10 @@ impl Effects {
 
     /// Adds an effect to a node, unless the node has it already or it cannot change the value. Also
     /// passes on the effects of the nodes that its value refers to.
+    ///
+    /// An effect is a value that skipped code might have unified with the node. It is "by chance"
+    /// if it gets there only when a computed label happens to match. The effects on members are
+    /// only indexed here; each field picks them up through `inherit`.
     fn add(&mut self, graph: &mut Graph, node: Node, mut id: EffectId) {
         let is_type = matches!(self.get(id).value, PotentialValue::Expr(expr, _) if matches!(graph.code().expr(expr), Expr::Kind(_)));
         // A value of another kind could only cause an error.

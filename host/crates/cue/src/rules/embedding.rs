@@ -41,6 +41,10 @@ pub(crate) fn embedded_info(graph: &mut Graph, info: InfoId, open: bool) -> Info
 /// The info of a value in braces. They make it an embedding only in a scope, where that admits
 /// more. A reference that a literal of the node has embedded already, as in `{if c {x}}`, stays
 /// that embedding.
+///
+/// A scope is the occurrence of a struct literal with embeddings, inside which an embedded
+/// definition also allows the literal's other fields. Returning `info` unchanged means that the
+/// braces have no effect on closedness.
 pub(crate) fn braced_info(
     graph: &mut Graph,
     node: Node,

@@ -35,6 +35,9 @@ pub(crate) fn is_passed(graph: &Graph, node: Node, reference: ExprId) -> bool {
 }
 
 /// Records that a node has followed the reference `conjunct` to `target`.
+///
+/// Only the first `MAXIMUM_ORIGINS` references are kept in the node, so readers of `origins` must
+/// not assume that the list is complete.
 pub(crate) fn note_origin(graph: &mut Graph, node: Node, target: Node, conjunct: Conjunct) {
     // A reference is bare if it is the node's only conjunct, or the only conjunct of a bare
     // reference's target.
@@ -90,6 +93,10 @@ pub(crate) fn is_pure_alias(graph: &Graph, node: Node, target: Node, reference: 
 
 /// Rebases a conjunct of a reference's target on the referrer's info, which drops the closedness of
 /// the target's ancestors. A value alias is rebound to the referring node.
+///
+/// `base` is the info of the reference, and `node` is the node that follows it. Only what the host
+/// needs is taken from the original conjunct: its trace and, unless `base` is hosted itself, its
+/// template declaration with the owner.
 pub(crate) fn rebase(
     graph: &mut Graph,
     tracer: &mut Tracer,

@@ -19,6 +19,11 @@ pub(crate) struct OriginalWithMissingInput {
 impl OriginalWithMissingInput {
     /// Whether the copy has supplied the missing input on purpose. `field` is the input's
     /// counterpart in the copy, and `value` is the node that has its value.
+    ///
+    /// If this is false, a default in the copy merely hides the missing input, and the caller makes
+    /// the value unknown. The test is a heuristic: the original should look like a template
+    /// (hidden, or declared once), and the value must not come from a definition or pattern that
+    /// only the copy has.
     pub fn is_completed(&self, graph: &Graph, field: Node, value: Node) -> bool {
         let declared = &graph.node(self.input).conjuncts;
         let (copied, added): (Vec<&Conjunct>, Vec<_>) = graph

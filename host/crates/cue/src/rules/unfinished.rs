@@ -89,6 +89,10 @@ impl FailedFork<'_> {
 
     /// Like [`Self::classify`], for an `error` that may also be one part of the node's failed
     /// disjunction.
+    ///
+    /// `None` means that the error is a legitimate way to choose another variant, as a conflict is.
+    /// `Some` means that the variant could not be evaluated, so dropping it might select the wrong
+    /// one. The order of the arms matters, since the later ones are catch-alls.
     fn classify_error(&self, node: Node, error: BottomId) -> Option<Unfinished> {
         let graph = self.graph;
         let data = self.graph.bottom_data(error)?;

@@ -226,6 +226,11 @@ impl<'g> TriedBranch<'g> {
     }
 
     /// Whether conjuncts of a node come from the branch, and meet whatever its inputs are.
+    ///
+    /// A route is the chain of references from the branch to a conjunct, and it is fixed if it
+    /// avoids fields that may hold inputs. All routes must be fixed, and may extend the shortest
+    /// only through definitions that serve as types. In case of doubt the result must be false,
+    /// because true reports the branch as a mistake.
     fn always_unifies(&self, node: Node, all: &[Conjunct]) -> bool {
         let graph = self.graph;
         let routes = all

@@ -59,6 +59,10 @@ impl Assumptions {
 
     /// Whether a wait for a seal or a field can end within the accepted risk. Only the running
     /// tasks are assumed to leave their input alone.
+    ///
+    /// A blocker is unfinished work that may still change what is waited for. A risk is accepted
+    /// only while the tasks of a broken cycle run, so the result is false at any other time.
+    /// Blockers that are not running must be `Risk::Unrelated`.
     pub fn accepts(&self, graph: &Graph, wait: Wait) -> bool {
         let Some((accepted, _)) = self.accepted else {
             return false;
@@ -90,6 +94,9 @@ impl Assumptions {
 impl Schedule {
     /// Cuts the weakest links of some cycles, and lets their members run again. Returns whether
     /// anything new was assumed.
+    ///
+    /// The members of a cycle are queued again only if one of its assumptions is new. Repeating an
+    /// old assumption must not count as progress, or the search for deadlocks would never end.
     pub(crate) fn break_cycles(&mut self, graph: &mut Graph, cycles: &[Cycle]) -> bool {
         let mut has_assumed = false;
         for cycle in cycles {

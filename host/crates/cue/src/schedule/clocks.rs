@@ -74,6 +74,10 @@ impl Clocks {
     }
 
     /// Notes that a task of a node has finished at `clock`.
+    ///
+    /// Readers look the task up later by the labels that it may declare, to tell when a field could
+    /// no longer change. That record is left out if the task needed no answer, or if the node is a
+    /// scalar.
     pub fn note_task(&mut self, graph: &Graph, node: Node, task: Task, clock: Clock) {
         self.advance(graph, node, clock, |clocks| &mut clocks.own);
         if !clock.needs_answer() || graph.node(node).scalar.is_some() {
@@ -109,6 +113,10 @@ impl Clocks {
 
     /// The clock of what a task waits for, apart from the values that it reads. `made` is the clock
     /// at which the task was created.
+    ///
+    /// This is the later of two things: the breaking of a cycle that the task was in, and, for a
+    /// comprehension or a computed label, the answers that its node is unified with. Those answers
+    /// count only if the references that ask for them needed no more than `made`.
     pub fn runnable(&self, graph: &Graph, node: Node, task: Task, made: Clock) -> Clock {
         let cycle = self.cycles.get(&(node, task.code())).copied();
         let own = self.of(node);

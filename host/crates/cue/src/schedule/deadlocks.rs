@@ -45,6 +45,10 @@ struct DeadlockSearch<'s> {
 
 impl DeadlockSearch<'_> {
     /// Breaks one deadlock. Returns whether there was one.
+    ///
+    /// The search starts from nodes that were parked since the last call. If those lead to no
+    /// deadlock and no question is open, all parked nodes are searched again, provided that
+    /// something has changed since they last were.
     pub(super) fn break_one(&mut self) -> bool {
         let mut visits = Map::default();
         loop {
@@ -134,6 +138,11 @@ impl DeadlockSearch<'_> {
 
     /// Lets some member of a deadlock go on, or makes one wait for an answer that the deadlock
     /// still needs. Returns false if neither is possible.
+    ///
+    /// `members` are parked nodes that wait only for each other. The remedies must stay in this
+    /// order, from a plain retry to reading an unfinished value, because the later ones assume more
+    /// and can make the evaluation fail. Each retry is allowed once per node and wait, so that the
+    /// search ends.
     fn release(&mut self, members: &[Node]) -> bool {
         let mut members = members.to_vec();
         self.schedule.parked.sort_oldest_first(&mut members);

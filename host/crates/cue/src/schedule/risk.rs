@@ -51,6 +51,11 @@ struct PathMatch {
 }
 
 /// The risk that a reader goes wrong if it ends `wait` although `blocker` has not finished.
+///
+/// A blocker is unfinished work that may still change what the reader waits for. A cycle of waiting
+/// is broken at the edges with the lowest risk, so this ranking decides which task goes first. It
+/// is a heuristic: `crate::check` fails the evaluation if the reader has used a value that changes
+/// later.
 pub(super) fn of(graph: &Graph, wait: Wait, blocker: &Blocker) -> Risk {
     let Blocker { holder, path, work } = blocker;
     let need = match wait {

@@ -53,6 +53,10 @@ pub(crate) fn can_settle(graph: &Graph, node: Node) -> bool {
 
 /// Calls `visit` for each blocker that keeps a wait for a seal or a field from ending, until
 /// `visit` returns true. Returns whether it did.
+///
+/// A blocker is unfinished work, in the node, an ancestor or the target of a reference, that may
+/// still add a conjunct there. Pass a `visit` that returns false to list them all. Other kinds of
+/// wait have no blockers.
 pub(super) fn any_blocker(
     graph: &Graph,
     wait: Wait,
@@ -150,6 +154,9 @@ impl<'s> BlockerSearch<'s> {
 
     /// Searches the work of `node` itself, and of the nodes that it refers to, for what may change
     /// `path` below it. See [`Self::above`] for `slack`.
+    ///
+    /// `path` must have at least `slack` labels. The search must report too much rather than too
+    /// little, because a node without blockers is allowed to settle.
     fn within(&mut self, node: Node, path: &[Label], slack: usize) -> bool {
         let graph = self.graph;
         let data = self.graph.node(node);

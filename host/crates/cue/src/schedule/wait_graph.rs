@@ -204,6 +204,9 @@ impl<'e> WaitGraph<'e> {
     }
 
     /// Adds the edges for one wait of a reader. Returns whether it still waits.
+    ///
+    /// A reader that needs many parts of a value is parked on only one of them. With
+    /// `WaitGraphExtent::Parts`, all the parts get an edge, since any of them may close a cycle.
     fn add_wait(&mut self, from: WaitVertex, reader: Reader, wait: Wait) -> bool {
         let target = self.awaited_by(reader, wait);
         if self.extent != WaitGraphExtent::Parts || target.is_none() {
@@ -317,6 +320,9 @@ impl<'e> WaitGraph<'e> {
     }
 
     /// Adds the edges for the tasks of a node that run `code`.
+    ///
+    /// A task that has no pending wait of its own counts as running if its node is on the call
+    /// stack. Otherwise, it can only go on when its node does, so the edge leads to the node.
     fn add_tasks(&mut self, from: WaitVertex, node: Node, code: TaskCode) {
         let is_due = self.schedule.assumptions.first.contains_key(&node);
         if is_due || !self.graph.has(node, Flags::PARKED | Flags::ON_STACK) {

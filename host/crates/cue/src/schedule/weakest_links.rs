@@ -110,6 +110,9 @@ impl WaitGraph<'_> {
     /// The sort key for free vertices of equal risk: those with the lowest are released. A default,
     /// an empty map and an absent field are there to be filled, so in `for k, v in overrides {(k):
     /// v}, if web.size > 1 {(name): …}` the loop goes first.
+    ///
+    /// For a wait for a seal, this is 0 in a hosted node, 1 for a node with a scalar or fields, and
+    /// 2 for any other node. All other vertices have 3. Only the order of the numbers matters.
     fn doubt(&self, vertex: WaitVertex) -> u8 {
         let WaitVertex::Wait(Wait::Sealed(node)) = vertex else {
             return 3;
@@ -127,6 +130,10 @@ impl WaitGraph<'_> {
 
     /// The assumptions that let the `free` vertices go on, once the edges with a risk up to `cut`
     /// are removed from a cycle.
+    ///
+    /// A vertex is free if all its edges are cut. A draft lets only the listed readers use a node
+    /// before it is sealed, whereas a release settles the node for everyone. A wait for a field is
+    /// contested if a task in the cycle may declare that field.
     fn links(&self, free: &[WaitVertex], edges: &Edges<Risk>, cut: Risk) -> Vec<WeakestLink> {
         let mut waiters: Map<WaitVertex, Vec<WaitVertex>> = Map::default();
         let mut contested = Set::default();

@@ -120,6 +120,10 @@ impl ResolvedNames {
 
     /// Follows the fields on a path that are only references to another field, and returns the path
     /// of the value that they share.
+    ///
+    /// A path is a string of labels, each preceded by `STEP`. A field is followed only if all its
+    /// declarations refer to the same target and its struct has no pattern. The limit on the number
+    /// of steps ends a cycle of references.
     pub fn shared(&self, path: &Arc<str>) -> Arc<str> {
         let mut path = Arc::clone(path);
         for _ in 0..MOST_FOLLOWED_REFERENCES {

@@ -41,6 +41,9 @@ fn scalar(value: &Tree) -> Option<Expression> {
 impl DefinitionWriter {
     /// The replacement for a reference that leaves the field which is being written. Returns `None`
     /// for any other expression, and if the whole package is written.
+    ///
+    /// A reference that cannot be expressed yields `_` as a placeholder and sets
+    /// `has_lost_reference`, which makes `definition_at` give up.
     pub(super) fn external(&mut self, expression: &Expression) -> Option<Expression> {
         let current = self.excerpt.as_ref()?.open_fields.last()?;
         let start = self.names.path(paths::first_name(expression)?.span)?;
@@ -59,6 +62,10 @@ impl DefinitionWriter {
 
     /// The expression that stands for the field at `path` in the excerpt: a name, the field's
     /// value, or a reference into a hoisted `let`. `None` if the field cannot be expressed.
+    ///
+    /// The excerpt is the one field that is written as a file of its own, and hoisting moves a
+    /// field from outside it into a `let`. The excerpt is written twice. The first pass only counts
+    /// uses, and its output is discarded.
     fn reference(&mut self, path: &Arc<str>) -> Option<Expression> {
         let excerpt = self.excerpt.as_mut()?;
         if let Some(name) = excerpt

@@ -255,6 +255,10 @@ impl DefinitionWriter {
 
     /// Builds one expression from the conjuncts of a field. `lets` are the spans of the `let`s that
     /// the conjuncts declare, and `tree` is the field's evaluated value.
+    ///
+    /// The result has the operands of `&` first, and then one struct with the `let`s, attributes,
+    /// embeddings and fields, in that order. The fields must be written before `close_lets` is
+    /// called, because a `let` is kept only if something has referred to it.
     fn assemble(
         &mut self,
         mut parts: FieldConjuncts<'_>,

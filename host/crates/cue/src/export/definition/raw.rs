@@ -206,6 +206,9 @@ impl DefinitionWriter {
 
     /// The sort key of an operand of `&`: types, references, scalars, bounds, other expressions,
     /// struct and list literals.
+    ///
+    /// Lower ranks come first, and only the order of the numbers matters. Bounds share a rank with
+    /// other expressions, so the stable sort keeps their written order.
     pub(super) fn rank(&self, expression: &Expression) -> u8 {
         match expression {
             Expression::Parenthesised(node) => self.rank(&node.inner),

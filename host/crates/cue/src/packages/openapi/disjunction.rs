@@ -145,6 +145,9 @@ impl SchemaWriter<'_> {
 
     /// Adds a disjunction of `parts` to a schema: `null` as `nullable`, other scalars as `enum`,
     /// and the rest as `oneOf`.
+    ///
+    /// `draft` is the schema object that is being built. If it has a parent, it is itself a branch
+    /// or a field in one, and a disjunction of only scalars adds no `enum`.
     pub fn disjunction(&mut self, draft: &mut SchemaDraft, parts: Vec<Subschema>) -> Generated<()> {
         if let [only] = parts.as_slice() {
             return self.evaluated(draft, only);

@@ -45,6 +45,10 @@ impl SchemaWriter<'_> {
 
     /// Adds the fields and element types of a value to `merged`. For a disjunction of structs, adds
     /// those of each branch.
+    ///
+    /// `merged.kinds` ends up with the kinds of the value that was added last, not the union of
+    /// all. A value is listed in `merged.values` only if no earlier one is equivalent, but its
+    /// fields are added in any case.
     fn gather(&mut self, merged: &mut MergedValues, node: Node) -> Generated<()> {
         self.check(node)?;
         merged.kinds = self.kinds(node)?;
@@ -131,6 +135,9 @@ impl SchemaWriter<'_> {
         self.nested(|schemas| schemas.common_field_schema_inner(values))
     }
 
+    /// Equivalent values get their full schema. Values that differ get only the description of the
+    /// first and, for a struct or list, the type and the properties that are merged in the same
+    /// way. The rest is left to the schemas of the branches.
     fn common_field_schema_inner(&mut self, values: &[Node]) -> Generated<Members> {
         let Some(first) = values.first().copied() else {
             return Ok(Members::new());

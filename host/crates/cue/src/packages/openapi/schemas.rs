@@ -240,6 +240,9 @@ impl<'s> SchemaWriter<'s> {
         self.nested(|schemas| schemas.value_inside(draft, value))
     }
 
+    /// The body of `value`, which limits the nesting. Returns true if the value is exactly one
+    /// reference, in which case the caller leaves out the type and the description. A value with
+    /// any `$ref` gets no `default`.
     fn value_inside(&mut self, draft: &mut SchemaDraft, value: &Subschema) -> Generated<bool> {
         let Subschema::Generated(node) = *value else {
             self.evaluated(draft, value)?;
