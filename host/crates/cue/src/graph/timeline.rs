@@ -286,8 +286,7 @@ impl Timeline {
     /// on.
     ///
     /// A late field is one that was declared because of an answer. Logical time advances in rounds,
-    /// one for each source (hosted node) that has answered, and round 0 means that no answer is
-    /// needed.
+    /// one for each source (hosted node) that has answered, and round 0 means that none has to.
     pub fn finish(&self, start: Time, made: Clock, mut inputs: Clock) -> Time {
         // What a pattern has brought happens as soon as its field is there.
         if inputs.time.round == 0 {
