@@ -126,6 +126,9 @@ fn merge_grants(written: &[DeclaredGrant], chosen: Option<&Grant>) -> Grant {
 
 /// Picks the value of one `field` of an `$allow`: from `chosen` if possible, or else from the first
 /// unconditional grant that sets the field.
+///
+/// If only conditional grants set the field, the first is used if there are several, and none if
+/// there is only one. `None` leaves the field unset.
 fn pick<T>(
     written: &[DeclaredGrant],
     chosen: Option<&Grant>,

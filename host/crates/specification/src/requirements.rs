@@ -201,6 +201,10 @@ fn source_conflict(requirement: &ProviderRequirement) -> Option<Diagnostic> {
 
 /// The requirements of the files of CUE packages, of which the root's comes first.
 ///
+/// Only a `#Provider` in a regular place of the root counts as an instance. One in another package,
+/// or below a definition, a pattern or a list element, counts as a constraint on an instance
+/// elsewhere. In a path, the labels of the last two start with `[`.
+///
 /// # Errors
 /// Fails if a field is not a literal, an `$allow` is invalid, or instances of one package have
 /// different values for `$source`.
@@ -442,6 +446,9 @@ fn label_text(label: &Label) -> String {
 impl DeclaredAtPath<'_> {
     /// Adds the `$version`, `$source` and `$allow` fields under this path to the requirements of
     /// each package that is used there.
+    ///
+    /// An `$allow` always applies to a use if every condition around the `$allow` also encloses the
+    /// use. Conditions are listed from the outside in, so that is a test for a prefix.
     fn collect(self, role: ProviderRole, found: &mut Requirements, errors: &mut Vec<Diagnostic>) {
         for DefinitionUse {
             package,

@@ -222,6 +222,10 @@ impl Memory {
     }
 
     /// See [`pravo_hcl::host::Host::archive`].
+    ///
+    /// `own` is pravo's compression of `text`, and is used unless the state holds another. The peer
+    /// is the release of Terraform or OpenTofu that the project follows. If its bytes may differ
+    /// from the result, the call's `place` is noted for `doubtful_archives`.
     pub(crate) fn archive(
         &self,
         text: &str,

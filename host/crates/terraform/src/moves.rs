@@ -244,6 +244,10 @@ impl Moves {
     }
 
     /// The earlier addresses of an instance, the most recent first. `at` is its block.
+    ///
+    /// They come from `moved` blocks, followed by those that adding or removing `count` implies.
+    /// `mount` is the address of the mounted module, or `None` for a project. `dialect` is called
+    /// only if needed, because it reads files that then become inputs of the plan.
     pub(crate) fn previous(
         &self,
         instance: &InstancePath,
@@ -318,6 +322,9 @@ impl Moves {
     /// The earlier addresses of `current` that need no `moved` block. Adding or removing `count`
     /// keeps the first instance, unless a `moved` block says what happens to it. Terraform does
     /// that for a resource, and OpenTofu also for one of the calls around it.
+    ///
+    /// `explicit` are the earlier addresses that `moved` blocks give. The last step of `current` is
+    /// the resource, and all steps before it are module calls.
     fn implied(
         &self,
         current: &InstanceSelection,

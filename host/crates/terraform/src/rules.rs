@@ -183,6 +183,10 @@ fn refusal(provisioner: &Provisioner) -> Option<Effect> {
 
 /// The pattern for pravo's addresses of the objects in `selection`, if the tree `top` is mounted at
 /// `mount`.
+///
+/// An address does not say which of its segments are keys. A step that selects all instances
+/// therefore gets an optional key, unless it is the last step or the key could be confused with the
+/// name of a nested module.
 pub(crate) fn pattern(
     top: &Tree,
     selection: &InstanceSelection,

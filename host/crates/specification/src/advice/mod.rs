@@ -458,6 +458,9 @@ fn unset_tags<'o>(at: Span, outline: &'o SourceIndex<'_>) -> BTreeSet<&'o str> {
 }
 
 /// Returns the resource's path if the error rejects an attribute that the provider itself declares.
+///
+/// Such an error has only labels at that attribute's name, and at least one of them is in the
+/// provider's generated package. The cause is then a closed definition of the user's.
 fn refused_attribute_of<'e>(error: &'e Diagnostic, outline: &SourceIndex<'_>) -> Option<&'e str> {
     if error.code != codes::CUE_EVAL {
         return None;

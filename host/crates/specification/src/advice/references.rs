@@ -228,6 +228,10 @@ fn out_of_scope(name: &str, site: &SourceSite<'_>, outline: &SourceIndex<'_>) ->
 
 /// Advice for `prefix: "\(prefix)-x"`, where the label of an enclosing field hides the name that
 /// was meant.
+///
+/// This applies if the innermost declaration of the name is a field that contains the reference,
+/// and an outer scope declares the name too. `depth` is the index of that field in `site.nodes`,
+/// which go from the inside out.
 pub(super) fn hidden(site: &SourceSite<'_>, outline: &SourceIndex<'_>) -> Option<String> {
     let operands = std::iter::successors(site.expression(), |part| match part {
         Expression::Selector(node) => Some(&node.operand),

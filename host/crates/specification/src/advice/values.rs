@@ -55,6 +55,9 @@ fn overridden(one: &SourceSite<'_>, other: &SourceSite<'_>) -> Option<String> {
 
 /// Advice for `for n in names {pet: prefix: n}`, where a loop's variable is used below labels that
 /// are all fixed.
+///
+/// It walks outwards from `site` to the loop that declares the variable. A label on the way that is
+/// not a plain identifier may differ between iterations, so there is no advice then.
 fn repeated(site: &SourceSite<'_>) -> Option<String> {
     let names: Vec<_> = Node::Expression(site.expression()?)
         .descendants()

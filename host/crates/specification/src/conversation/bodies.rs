@@ -37,6 +37,9 @@ pub(super) struct BodyQueue {
 
 impl BodyQueue {
     /// Emits completed bodies until the batch is full. Returns whether any were emitted.
+    ///
+    /// A resource that is not ready leaves the queue, and is filed under what it waits for.
+    /// Whatever ends that wait must queue it again, as [`Self::wake`] and [`Self::release`] do.
     pub(super) fn emit(
         &mut self,
         cx: &mut Context,
@@ -109,6 +112,10 @@ impl BodyQueue {
     /// Builds the body of a resource, or says why that is not possible yet. On success, it also
     /// emits the events that precede the body: its replace triggers and its further previous
     /// addresses.
+    ///
+    /// A body is the evaluated configuration that the engine plans. After a `NotReady` other than
+    /// `Invalid`, this runs again from the start. The triggers and relations must therefore be
+    /// emitted after the last step that can fail, or the engine would get them twice.
     fn complete(
         &mut self,
         cx: &mut Context,

@@ -29,6 +29,10 @@ use crate::tree::{Data, Field, Tree};
 
 /// Reads the body of a resource, except for `$depends_on` and the triggers. The body holds only the
 /// first previous address, so any others are returned next to it.
+///
+/// `Demand::Nothing` means that the command only looks at the specification. Unknown meta fields
+/// are then dropped, and a body whose set of attributes is undecided is returned with a wholly
+/// unknown configuration.
 pub(super) fn read(
     cx: &mut Context,
     questions: &QuestionRouter,

@@ -96,6 +96,9 @@ impl Context {
     }
 
     /// Fails if the run needs the values of a resource or module, which depend on incomplete code.
+    ///
+    /// `failures` identify that code, and may be empty. They are always recorded as harmful, but
+    /// fail only a plan that includes `address`. An apply gets warnings instead.
     pub(super) fn check_complete(
         &mut self,
         address: &Address,

@@ -89,6 +89,11 @@ pub(super) struct CopyTracker {
 impl CopyTracker {
     /// Whether a resource or module is declared at this node. If not, the node is registered as an
     /// alias or reported.
+    ///
+    /// `around` are the structs around `node` that were unified from other structs. If one of those
+    /// others has a resource at the same path, `node` is a second appearance of that resource.
+    /// Whether an alias has really left its original unchanged is checked later, by
+    /// [`Self::errors`].
     pub(super) fn is_original(
         &mut self,
         cx: &mut Context,

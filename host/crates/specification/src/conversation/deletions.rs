@@ -28,6 +28,10 @@ const LAST_INDEX: u64 = u32::MAX as u64 >> 3;
 
 /// Finds the reason why each deleted resource of the `query` is no longer in the specification.
 /// `packages` starts with the root.
+///
+/// Terraform code is asked first. CUE is searched only if no mount has an explanation, or if that
+/// explanation allows that the address came from CUE. The first pass exists because converting the
+/// addresses needs the evaluator, which the search borrows afterwards.
 pub(super) fn explain(
     cx: &mut Context,
     mounts: &Mounts,

@@ -51,6 +51,9 @@ impl EdgeCache {
 
     /// The resources that were read, plus the dependencies of the provider instances and the
     /// outputs that were read.
+    ///
+    /// A Terraform module has one node for all its outputs. So what a reader of a module depends on
+    /// is found through the questions in `scan`, each of which asked for one output.
     pub(super) fn dependencies(
         &mut self,
         session: &mut Session,
@@ -92,6 +95,10 @@ impl EdgeCache {
 
     /// Looks up what a set of nodes stands for. A large set comes from the cache or, if possible,
     /// from its difference to a recently converted set.
+    ///
+    /// A result is not cached while the walk has yet to register one of its nodes. Only sets that
+    /// were converted whole become the base of a difference, and nodes can be subtracted from a
+    /// base only if no two of them may stand for the same resource.
     fn convert(&mut self, session: &Session, registry: &Registry, set: NodeSet) -> ReadOwners {
         let whole = |limit| {
             Some(ReadOwners::default().with(

@@ -57,6 +57,9 @@ impl GroupMoves {
 
     /// Reads the registered `$from` fields in order, and stops at the first one that is waiting for
     /// an answer. Returns an event for each absolute previous address of a group.
+    ///
+    /// `moves` must get exactly one entry for each field, in the same order, because a [`GroupId`]
+    /// indexes both lists. A field that is invalid or ignored therefore gets an empty entry.
     pub(super) fn resolve(
         &mut self,
         evaluator: &RootEvaluator,

@@ -68,6 +68,10 @@ impl IgnoredAttributes {
     }
 
     /// Registers an emitted body.
+    ///
+    /// With `ignore_changes`, the object may differ from the body. If an output will be read, every
+    /// configured attribute is queued as a read without a reader, so that the output can show the
+    /// object's value. Otherwise nothing is requested until something refers to the resource.
     pub(super) fn add(&mut self, cx: &Context, id: ResourceId, body: &Body) {
         if self.unchecked.contains_key(&id) {
             self.due.insert(id);
@@ -119,6 +123,10 @@ impl IgnoredAttributes {
 
     /// Checks the reads that the engine has answered, and requests the rest. Returns the resources
     /// that have no pending reads left.
+    ///
+    /// A read is a reference to an attribute that `ignore_changes` may cover. It can be checked
+    /// only after the resource's body is emitted, and [`Self::add`] makes it due again then. The
+    /// caller must release the bodies that were held back for the returned resources.
     pub(super) fn check(&mut self, cx: &mut Context) -> Result<Vec<ResourceId>, Vec<Diagnostic>> {
         self.collect(cx);
 
@@ -165,6 +173,9 @@ impl IgnoredAttributes {
 
     /// Takes the reads that the evaluator has reported, and queues those of resources that may have
     /// `ignore_changes`.
+    ///
+    /// A read whose owner the walk has not registered yet is kept in `early` for the next call. All
+    /// reads are dropped if the command neither shows an output nor creates or updates objects.
     fn collect(&mut self, cx: &mut Context) {
         let new = cx.evaluator.session.take_watched_reads();
         if !self.has_output && !cx.uses_values() {
@@ -297,6 +308,9 @@ impl IgnoringResource {
 
     /// Requests an attribute of the object. Returns the node of the answer if that is still
     /// pending.
+    ///
+    /// `Ok(None)` means that there is nothing to wait for: the value is now in `self.object`, or
+    /// the object has no such attribute.
     fn request_attribute(
         &mut self,
         cx: &mut Context,

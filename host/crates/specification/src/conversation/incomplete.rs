@@ -28,6 +28,10 @@ impl IncompleteCode {
 
     /// Notes that a part of the plan depends on incomplete code, and returns the errors. The error
     /// for one piece of code is the same in every call, so that it is shown once.
+    ///
+    /// `part` names what depends on the code, and only appears in the error of the first call for a
+    /// failure. This reports nothing itself: the caller decides whether the errors stop the
+    /// command.
     pub(super) fn blame(
         &mut self,
         session: &Session,

@@ -61,6 +61,9 @@ impl InstanceQueue {
 
     /// Emits an evaluated instance. The instances that were passed to its field are emitted first,
     /// because it may turn out to be an unchanged copy of one of them.
+    ///
+    /// `depth` counts the passed instances that have been followed, and is 0 in the outermost call.
+    /// Each instance is attempted only once, which also ends cycles among them.
     fn emit_ready(
         &mut self,
         cx: &mut Context,
@@ -332,6 +335,9 @@ fn indirect_gateway(instance: &RegisteredInstance) -> Diagnostic {
 }
 
 /// An instance's `$allow`.
+///
+/// It is the default grant if the specification does not set the field, and only the schema
+/// declares it.
 pub(super) fn allow(session: &Session, instance: &RegisteredInstance) -> Result<Grant, Diagnostic> {
     let Some(node) = session
         .member(instance.node, "$allow")

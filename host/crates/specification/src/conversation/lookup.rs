@@ -43,6 +43,9 @@ pub(super) fn is_empty_group(evaluator: &RootEvaluator, path: &Address) -> bool 
 }
 
 /// The position of a path into a hosted struct, or of its longest prefix that exists.
+///
+/// A hosted struct is one whose unset fields pravo supplies, such as a resource or a provider
+/// instance. Returns `None` if the path passes through no such struct.
 pub(super) fn span(evaluator: &RootEvaluator, path: &Address) -> Option<Span> {
     let is_hosted = |node| HostKind::of(&evaluator.session, node).is_some();
     let last = evaluator
@@ -80,6 +83,9 @@ pub(super) fn written_path(evaluator: &RootEvaluator, path: &Address) -> Option<
 }
 
 /// The targets of an alias, or of a struct or list that contains only aliases.
+///
+/// An alias is a field that merely refers to a resource or a group, as in `x: pet`. The result is
+/// empty if the path does not exist, or if any resource is really declared below it.
 pub(super) fn originals(
     evaluator: &RootEvaluator,
     registry: &Registry,

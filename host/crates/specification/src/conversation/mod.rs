@@ -163,6 +163,11 @@ impl CueConversation {
 
     /// Runs turns until the batch is full or nothing can be done without an answer. Returns true if
     /// the batch is full.
+    ///
+    /// In a turn, each part of the conversation runs once, in the order that the module's
+    /// documentation gives. Provider instances must be emitted before the mounts and the bodies
+    /// that use them. Errors in `cx.errors` also end the loop with `Ok(false)`, and are reported by
+    /// `Context::take_batch`.
     fn fill_batch(&mut self) -> Result<bool, Vec<Diagnostic>> {
         loop {
             let cx = &mut self.cx;
@@ -315,6 +320,9 @@ impl Conversation for CueConversation {
         &self.cx.sources
     }
 
+    /// Evaluates until a batch of events is ready for the engine. `more` tells the engine that
+    /// another call can make progress without any answer, and `done` that everything has been
+    /// emitted and checked. If anything has failed, the errors replace the batch.
     fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>> {
         let more = self.fill_batch()?;
         let done = !more && self.is_done();

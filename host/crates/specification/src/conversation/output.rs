@@ -47,6 +47,10 @@ impl WantedOutputs {
 
     /// Raises the questions that the outputs need. Called in every turn, since an answer may add
     /// fields.
+    ///
+    /// A node that is not final may still get members. It is visited again at once if the
+    /// evaluation settles it, and is otherwise parked until its questions are answered. `found`
+    /// keeps later turns from walking the same nodes again.
     pub(super) fn request(&mut self, evaluator: &mut RootEvaluator) {
         let start = |path: &Vec<Segment>| {
             expression(&mut evaluator.session, path)
@@ -232,6 +236,9 @@ fn incomplete_declarations(
 
 /// The resources that an output shows or is computed from. Traces do not name attributes, so only
 /// those that it shows are known. `None` if there is no such output.
+///
+/// Each entry is a resource with the name of the attribute that is shown, or with `None` if the
+/// output is merely computed from that resource.
 pub(super) fn origins(
     cx: &mut Context,
     path: Option<&str>,
@@ -352,6 +359,9 @@ fn select_member(Output { value, sensitive }: Output, segment: &Segment) -> Resu
 
 /// Converts the value at a node to an output, and checks that it may be shown. `name` is its path
 /// for messages.
+///
+/// An output must not be ephemeral. Fields that are not concrete are left out, except in
+/// `$publish`: other roots read that, so only the attributes of resources may be left out there.
 fn read_node(
     cx: &Context,
     ignored: &IgnoredAttributes,

@@ -53,6 +53,10 @@ impl<T> Default for ParkedItems<T> {
 
 impl<T: Copy + Eq + Hash> ParkedItems<T> {
     /// Sets an item aside that waits for these open questions.
+    ///
+    /// With few questions, any answer wakes the item. With many, only the answer that [`awaited`]
+    /// chooses does, and with none, every call of [`Self::wake`] does. A woken item may still lack
+    /// answers, and must then be parked again.
     pub(super) fn park(&mut self, item: T, questions: &[QuestionId]) {
         self.items.insert(item);
         match awaited(questions) {

@@ -46,6 +46,11 @@ impl PresenceCheck {
 
     /// Decides whether skipped code may hide resources or the meta fields of a group. If so, keeps
     /// their objects from being deleted and, depending on the purpose, refuses the plan.
+    ///
+    /// A `gap` is a part that `node` may lack because code was skipped. The cause is either an
+    /// unknown value, which leaves no failures, or incomplete code. Even if the plan is not
+    /// refused, the errors go to `cx.kept`, so that they can stop the deletion of an object below
+    /// the gap.
     fn check_gap(&mut self, cx: &mut Context, node: Node, gap: &Gap) {
         let evaluator = &cx.evaluator;
         let session = &cx.evaluator.session;
@@ -134,6 +139,10 @@ impl PresenceCheck {
     }
 
     /// The errors for undecided resources in the scope of a targeted plan, once the walk is done.
+    ///
+    /// Undecided resources are those that skipped code may or may not declare. They are in scope if
+    /// they are not excluded and lie within a target, or if a target that has not been found might
+    /// be among them. Without targets, everything is in scope.
     pub(super) fn undecided_targets(
         &self,
         demand: &Demand,

@@ -52,6 +52,11 @@ enum Route {
 
 impl QuestionRouter {
     /// Emits the new questions. Returns those that could be answered without the engine.
+    ///
+    /// A question is the evaluator's request for a computed attribute or for the result of a
+    /// provider function. One about a resource that the walk has not registered yet is postponed,
+    /// and is tried first in the next call. One about an output of a Terraform module goes to
+    /// `mounts`.
     pub(super) fn emit(
         &mut self,
         cx: &mut Context,
@@ -107,6 +112,9 @@ impl QuestionRouter {
     }
 
     /// Passes the engine's answer to an open question on to the evaluator.
+    ///
+    /// An answer to a question that is not open is ignored. A failed answer becomes an unknown
+    /// value, and is remembered so that the bodies which read it get `reads_failed`.
     pub(super) fn answer(&mut self, cx: &mut Context, id: QuestionId, answer: model::Answer) {
         let Some(owner) = self.open.remove(&id) else {
             return;
@@ -370,6 +378,9 @@ fn describe_wrong_argument(path: &str, parameter: &str, mismatch: &typing::Misma
 
 /// Converts a provider's value to the form that CUE reads. For a path into a set, the engine
 /// returns the whole set and the element is selected here.
+///
+/// `owner` is the resource that the question `id` is about, or `None` for a function call. The
+/// results of calls and all scalars are returned unchanged.
 fn translate_answer(
     cx: &Context,
     id: QuestionId,

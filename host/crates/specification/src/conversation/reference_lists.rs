@@ -116,6 +116,10 @@ impl DependsOn {
     }
 
     /// Adds the `$depends_on` of each group around a resource or mount.
+    ///
+    /// `all` starts with the member's own dependencies. The root and hosted structs, such as
+    /// resources, do not count as groups. The member's own `address` is removed from what the
+    /// groups add, so that it never waits for itself.
     fn with_groups(
         &mut self,
         cx: &mut Context,
@@ -206,6 +210,10 @@ impl DependsOn {
     }
 
     /// The resource or mount that contains a node or, for a group, those in it.
+    ///
+    /// `depth` counts the plain fields that have been followed, and starts at 0. A group is cached
+    /// only once the walk can find nothing more below it; until then the result is
+    /// `Unresolved::Waiting`.
     fn resolve(
         &mut self,
         cx: &Context,
@@ -322,6 +330,9 @@ fn check_list_of_group(cx: &mut Context, group: &Address, list: Node) -> Result<
 }
 
 /// The actions that a resource triggers.
+///
+/// Each comes with the event in `$lifecycle` that lists it. The order within an event is the
+/// written one, and must be kept, because the actions run in it.
 pub(super) fn triggers(
     cx: &Context,
     walk: &Walk,

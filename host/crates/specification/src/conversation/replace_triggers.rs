@@ -37,6 +37,10 @@ enum TriggerTarget {
 }
 
 /// Returns a resource's triggers, without duplicates.
+///
+/// These are the entries of `$lifecycle.replace_triggered_by`. A group stands for each of its other
+/// managed resources, and the root path for a whole resource. The errors of all invalid entries are
+/// collected, but an entry that has to wait makes the whole list wait.
 pub(super) fn read(
     cx: &mut Context,
     walk: &Walk,

@@ -141,6 +141,9 @@ fn explain(evaluator: &RootEvaluator, path: &str, node: Node, defect: Defect) ->
 }
 
 /// The error for resources whose attributes only refer to each other: `a: x: b.x` and `b: x: a.x`.
+///
+/// It follows the references from `node`, and adds an edge whenever one leads into a resource.
+/// Returns `None` if `node` is in no resource, or if those edges form no cycle.
 fn reference_cycle(evaluator: &RootEvaluator, node: Node) -> Option<Diagnostic> {
     let session = &evaluator.session;
     let resource_of = |node| {

@@ -61,6 +61,10 @@ impl TemplateCache {
 
 /// The distinct templates that a node's references lead to, each with the position of the
 /// reference.
+///
+/// A template is a type or a function that is selected from a provider instance, such as
+/// `$aws.#Resource.aws_vpc`. Other references, such as those to definitions, are followed until
+/// they reach one. A valid resource has exactly one template.
 pub(super) fn templates(session: &Session, node: Node) -> Vec<(Template, Span)> {
     let mut found: Vec<(Template, Span)> = Vec::new();
     let mut seen = vec![node];

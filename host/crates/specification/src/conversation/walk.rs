@@ -154,6 +154,10 @@ impl Walk {
     }
 
     /// Runs the checks that need the whole specification.
+    ///
+    /// An apply leaves out the warnings about missing inputs and incomplete code. Only a plan fails
+    /// for incomplete code that nothing was blamed on, or for a group that does not satisfy its
+    /// validator.
     pub(super) fn finish(&mut self, cx: &mut Context) {
         for node in std::mem::take(&mut self.assumed) {
             self.presence.check(cx, node);
@@ -253,6 +257,10 @@ impl Walk {
 
     /// Visits an evaluated node. A node that is not final is entered as far as possible, and is
     /// then set aside for another visit.
+    ///
+    /// A node is final once its value and its set of fields are decided. A node that is only
+    /// assumed to be final may still get gaps from skipped code, so its check for hidden resources
+    /// waits until [`Self::finish`].
     fn visit(&mut self, cx: &mut Context, mut visit: NodeVisit) {
         let session = &cx.evaluator.session;
         let node = nodes::resolve_default(session, session.current(visit.node));
@@ -282,6 +290,8 @@ impl Walk {
         match shape {
             Shape::Struct { .. } | Shape::List { .. } => self.visit_composite(cx, &mut visit),
             Shape::Bottom => {
+                // The node is incomplete although no code was skipped, so it fails a validator.
+                // Keep the objects below it from being deleted.
                 if session.failures_at(node).is_empty() {
                     self.checks.add_unsatisfied(node);
                     if !cx.is_destroy() {
@@ -405,6 +415,10 @@ impl Walk {
 
     /// Queues the children that are new. The others are visited again if what they inherit has
     /// changed.
+    ///
+    /// `inner` is what the children inherit: the enclosing resource, group and copies. A node that
+    /// is not final is visited several times, so `visit.entered` remembers which labels were
+    /// queued, and no child is queued twice.
     fn queue(
         &mut self,
         cx: &mut Context,

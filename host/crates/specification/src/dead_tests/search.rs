@@ -32,6 +32,11 @@ pub(super) struct DeadTest<'p> {
 
 /// Finds the dead tests in the files `own`, which include those of the `root`. `written` has all
 /// files that pravo has not generated.
+///
+/// A dead test is a comparison such as `x.name != _|_` where `x` can never have that field. A first
+/// pass judges each test where it is written, and a second one judges the remaining suspects
+/// wherever their code is used. Nothing is reported once the budget of steps is spent, since an
+/// unvisited use might allow the field.
 pub(super) fn dead_tests<'p>(
     program: &'p Program,
     root: &Set<FileId>,
@@ -322,6 +327,11 @@ impl TestSearch<'_> {
     }
 
     /// Queues the code that a reference copies to its place.
+    ///
+    /// This does nothing in the first pass. A trail is the chain of references that has led to
+    /// `site`, and a reference that recurs in it is a recursive definition. That is unfolded
+    /// `UNFOLDINGS` times, and after that only while the place has new declarations, so that the
+    /// search ends.
     fn follow(&mut self, reference: ExprId, target: PlaceId, site: CodeSite) {
         let link = |at: Option<usize>| self.trails.get(at?);
         let trail = std::iter::successors(link(site.trail), |(_, before)| link(*before));

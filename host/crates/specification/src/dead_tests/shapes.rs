@@ -57,6 +57,10 @@ impl Verdicts {
 
     /// The verdicts of two values that are combined. For alternatives, these are all verdicts of
     /// either. Otherwise, they are the stronger verdict of each pair.
+    ///
+    /// Each set has one bit for each [`Verdict`], and `order` lists them from the weakest to the
+    /// strongest. A verdict wins some pair exactly if it is at least as strong as the weakest
+    /// verdict of both sets, which is what the masks select.
     pub(super) fn combine(self, how: Combination, other: Self) -> Self {
         let order = match how {
             Combination::Either => return Self(self.0 | other.0),

@@ -85,6 +85,9 @@ impl DecodedManifests {
     }
 
     /// The documents that a path may lead into, and the part of it below them that exists.
+    ///
+    /// The manifest is either one of the nodes along `path`, or the `manifest` field of the last of
+    /// them. Returns `None` if no node there was decoded from an embedded text.
     fn find(
         &self,
         path: &Address,

@@ -212,6 +212,9 @@ impl YamlComparison {
 
     /// Compares the fields of two mappings, which are paired by the position of their keys. kubectl
     /// keeps only the last of a repeated key.
+    ///
+    /// `ours` is CUE's reading and `theirs` is kubectl's. Names cannot pair the fields, because
+    /// kubectl renames a key that it reads as a boolean or a number.
     fn fields(&mut self, ours: Located<'_>, theirs: Located<'_>) {
         let kept: HashMap<usize, (&str, Located<'_>)> = theirs
             .fields()

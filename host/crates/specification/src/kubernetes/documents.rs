@@ -78,6 +78,8 @@ fn check_joined(text: &str) -> Result<(), DecodeError> {
             .zip(&mut lines)
             .filter(|(key, _)| line.starts_with(*key))
             .for_each(|(_, lines)| lines.push(number));
+        // `None` sorts first, so this matches only once all three keys are repeated. It then gives
+        // the earliest of the repetitions.
         if let Some(Some(line)) = lines.iter().map(|lines| lines.get(1).copied()).min() {
             return Err(DecodeError {
                 message: "another manifest starts here: put a line with --- before it".to_owned(),

@@ -11,6 +11,10 @@ use crate::nodes;
 use crate::package::EMBEDDED_MARK;
 
 /// Rewrites an error if its path leads into a bundle.
+///
+/// A bundle is a struct that `@embed(type=kubernetes)` has filled with manifests. The path and its
+/// nodes are cut at the innermost bundle, so that `nodes[0]` is the bundle and `segments[i]` leads
+/// from `nodes[i]` to `nodes[i + 1]`.
 pub(crate) fn explain_if_in_bundle(error: &mut Diagnostic, evaluator: &RootEvaluator) {
     let Some((positions, path)) = evaluator
         .bundle_positions()
@@ -59,6 +63,10 @@ struct BundleErrorExplainer<'e> {
 impl BundleErrorExplainer<'_> {
     /// If the error is about a kind or an object that the bundle does not have, says so and
     /// suggests a similar name.
+    ///
+    /// Below the bundle, such a path is `FIELD.KIND` or `FIELD.KIND.NAME`, as in
+    /// `patch.Service.web`. `nodes` starts with the bundle itself, so each pattern has one more
+    /// node than segments, and ends with the kind or the object in question.
     fn missing_object(&self, error: &mut Diagnostic) {
         let (what, key, parent, node) = match (self.segments, self.nodes) {
             ([_, Segment::Field(kind)], [_, parent, node]) => ("kind", kind, *parent, *node),
@@ -93,6 +101,9 @@ impl BundleErrorExplainer<'_> {
 
     /// If the error is in a manifest, replaces its positions in generated code with those in the
     /// YAML or the patch.
+    ///
+    /// Below the bundle, such a path is `resources.KIND.NAME.manifest…`. `nodes` starts with the
+    /// bundle itself, and ends with the deepest node of the path that exists.
     fn wrong_manifest(&self, error: &mut Diagnostic) {
         let ([_, kind, name, Segment::Field(field), below @ ..], [bundle, .., node]) =
             (self.segments, self.nodes)
@@ -104,6 +115,8 @@ impl BundleErrorExplainer<'_> {
         }
 
         let is_generated = |label: &Label| label.span.file == self.positions.package;
+        // No label points to the user's files, so blame the `patch` or `remove` entry that follows
+        // the same path furthest.
         if error.labels.iter().all(is_generated) {
             let path: Vec<&Segment> = [kind, name].into_iter().chain(below).collect();
             let edits = ["patch", "remove"].into_iter().filter_map(|field| {
@@ -153,6 +166,9 @@ impl BundleErrorExplainer<'_> {
 
     /// Adds the position of the object to an error that does not point into its file, such as one
     /// about a missing field.
+    ///
+    /// Below the bundle, such a path is `resources.KIND.NAME.manifest…`. `nodes` starts with the
+    /// bundle itself, so its fourth entry is the resource `resources.KIND.NAME`.
     fn show_object(&self, error: &mut Diagnostic) {
         let ([_, _, _, Segment::Field(field), ..], [_, _, _, resource, ..]) =
             (self.segments, self.nodes)

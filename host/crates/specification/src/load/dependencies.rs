@@ -109,6 +109,9 @@ impl Reader {
     }
 
     /// The dependencies in `module.cue` and `local-module.cue`.
+    ///
+    /// For a module that both list, the higher version and the local replacement win. A release
+    /// that replaces another module becomes a dependency itself.
     pub fn dependencies(&self) -> Read<Dependencies> {
         let MainModuleFiles { main, local } = self
             .graph
@@ -146,6 +149,9 @@ impl Reader {
     }
 
     /// The listed dependencies, and those that only their module files list.
+    ///
+    /// The latter get the highest version that any listed module or replacement requires. A version
+    /// that the main module lists always wins, even if it is lower.
     pub fn all_dependencies(&mut self) -> Read<Dependencies> {
         let mut required: Vec<Release> = self
             .replacements
@@ -225,6 +231,9 @@ impl Reader {
 
     /// Reads a directory that does not exist as the import path of a package in a dependency, if it
     /// can be one.
+    ///
+    /// `None` means that the caller should treat it as a directory: it exists, or no listed
+    /// dependency could have such a package. `name` selects one of several packages there.
     pub(super) fn package_of_dependency(
         &mut self,
         directory: &Path,

@@ -155,6 +155,10 @@ impl Reader {
     }
 
     /// Finds a package in the main module, in a replacement, or vendored.
+    ///
+    /// A replacement is a local directory that `replaceWith` puts in the place of a dependency.
+    /// Vendored packages are tried last. `None` means that the caller has to search the modules
+    /// from registries; this never returns `PackageLookup::Missing`.
     fn on_disk(
         &self,
         main: &Module,
@@ -247,6 +251,10 @@ impl Reader {
 
     /// The name and files of the package named by `qualifier`. Without a qualifier, uses the
     /// package named `last`, or else the only one.
+    ///
+    /// `last` is the last segment of the import path. There are several `locations` only for a
+    /// vendored package. The files of the same package in the parent directories, up to each
+    /// location's `top`, are included too.
     fn files_at(
         &mut self,
         locations: &[PackageDirectory],
@@ -255,6 +263,8 @@ impl Reader {
     ) -> Read<(String, Vec<File>)> {
         let is_of =
             |file: &File, name: &str| file.package().is_some_and(|package| package.name == name);
+        // Leave out the files that `@if` or `@ignore` excludes, before they can influence which
+        // package is chosen.
         let mut files = Vec::new();
         for location in locations {
             let mut found = self.files(&location.directory)?;
@@ -265,12 +275,16 @@ impl Reader {
         let wanted =
             qualifier.or_else(|| files.iter().any(|file| is_of(file, last)).then_some(last));
         let name = one_package(&files, wanted)?.unwrap_or_default();
+        // Refuse files that have declarations but no package clause. Silently leaving them out
+        // would make a plan destroy their resources.
         // The user cannot edit a module from a registry.
         if !locations.iter().any(|one| self.tree.is_mounted(&one.top)) {
             self.refuse_left_out(&without_clause(&files), &name)?;
         }
         files.retain(|file| is_of(file, &name));
         if !files.is_empty() {
+            // Files from parent directories come first. Each splice inserts at the front, so going
+            // backwards keeps them in the order of `locations`.
             for PackageDirectory { directory, top } in locations.iter().rev() {
                 files.splice(..0, self.files_above(directory, top, &name)?);
             }

@@ -48,6 +48,9 @@ impl Reader {
 
     /// Loads a single file as a policy. Since the file is named explicitly, it counts even if
     /// `@ignore` keeps it out of the package next to it.
+    ///
+    /// `takes_part` adds a file to `left_out` only if an `@if` excludes it. So an empty `left_out`
+    /// means that the cause was `@ignore`.
     fn policy_file(&mut self, path: &Path) -> Read<Package> {
         let mut package = self.single(path)?;
         let files = Arc::make_mut(&mut package.files);

@@ -11,6 +11,10 @@ const MARK: &str = "@mark(sensitive)";
 
 /// Marks the fields that have `@sensitive()`, and the fields nested inside them. Returns their
 /// labels.
+///
+/// The first pass finds the outermost marked fields, and keys each mark by the start of its field.
+/// The attribute follows the field's value, so the second pass can mark every field that starts
+/// between that key and the end of the attribute.
 pub(super) fn mark(file: &mut File) -> BTreeSet<String> {
     let mut marked = BTreeMap::new();
     file.visit_fields(&mut |field, _| {

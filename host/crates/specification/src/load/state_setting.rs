@@ -39,6 +39,8 @@ impl Reader {
     }
 
     /// The files in the root's directory, and those above it that may be in the same package.
+    ///
+    /// Returns their texts, or `None` if a directory or a file cannot be read.
     fn root_texts(&self) -> Option<Vec<String>> {
         let mut paths = self.cue_files(&self.directory).ok()?;
         let packages: BTreeSet<_> = paths.iter().map(|path| self.package_name(path)).collect();
@@ -103,6 +105,9 @@ fn is_self_contained(tokens: &[Token<'_>]) -> bool {
 
 /// Splits a file into tokens. Returns `None` if a string or an attribute is malformed, because it
 /// may have swallowed other tokens.
+///
+/// The lexer cannot tell which `)` ends an interpolation, so `open` tracks whether each unclosed
+/// parenthesis is an ordinary one or a `\(` in a string.
 pub(super) fn tokens(text: &str) -> Option<Vec<Token<'_>>> {
     let mut lexer = Lexer::new(text);
     let mut tokens = Vec::new();

@@ -133,6 +133,9 @@ impl<'a> ReadCollector<'a> {
     }
 
     /// Runs `collect` under the condition of these expressions.
+    ///
+    /// What the expressions `by` read is added to everything that `collect` records, since they
+    /// decide whether those fields exist and what they are called.
     fn guarded(&mut self, by: Vec<&'a Expression>, collect: impl FnOnce(&mut Self)) {
         let first = self.parts.len();
         let guards = self.guards.len();

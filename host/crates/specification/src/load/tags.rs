@@ -359,6 +359,10 @@ impl TagInjector {
     }
 
     /// All values that are set for a field. If they differ, unification reports the conflict.
+    ///
+    /// A bare tag sets a boolean to true, and a shorthand sets the field to its own name. The
+    /// default applies only if no tag does, and is then added to `self.tags`, so that it becomes an
+    /// input of the plan like any other tag.
     fn values(&mut self, request: &Request) -> Vec<String> {
         let mut found = Vec::new();
         let of_stage = self.stage.clone().map(|stage| (stage, None));

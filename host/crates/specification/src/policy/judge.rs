@@ -139,6 +139,10 @@ impl Judge<'_> {
 
     /// The violations at a node: failed constraints, and fields that the policy requires but the
     /// plan lacks. Within a helper, being incomplete is not a violation.
+    ///
+    /// A helper is a hidden or top-level field of the policy's own that rules refer to.
+    /// `absent_field` gives the struct and the label of a missing field: the first arm is for a
+    /// node that is this field itself, and the next two are for a node that merely refers to it.
     fn errors(&self, node: Node, is_in_helper: bool) -> Vec<Diagnostic> {
         let session = &self.evaluator.session;
         let mut errors = match session.absent_field(node) {
@@ -262,6 +266,10 @@ impl Judge<'_> {
     }
 
     /// Adds the rules at a node that cannot be decided because they depend on an unknown value.
+    ///
+    /// These are the comprehensions that wait for an unknown, and the constraints that cannot be
+    /// checked against one. Each is recorded with the names of the generated fields that its
+    /// unknowns come from, which tell the caller what a deferred rule has to wait for.
     fn find_undecided(&mut self, node: Node, found: &mut Findings) {
         let session = &mut self.evaluator.session;
         let of_alternatives = match session.shape(node) {

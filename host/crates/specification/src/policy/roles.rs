@@ -211,6 +211,11 @@ impl<'a> RoleSearch<'a> {
     }
 
     /// Passes the role of an expression on to its parts, and to what it refers to.
+    ///
+    /// A role is the part of a plan that an expression stands for, such as a change or its action.
+    /// A literal with the role of an action or a pattern is recorded as a word to check.
+    /// `of_operands` is the role of all direct operands, or `None` if they get none or the arm has
+    /// handled them.
     fn spread(&mut self, expression: &'a Expression, role: PlanRole) {
         let expression = expression.without_closedness();
         let node = Node::Expression(expression);

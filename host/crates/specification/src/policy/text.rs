@@ -43,6 +43,10 @@ fn write_value(
 }
 
 /// Generates the source of a file that adds the plan to the policy's package.
+///
+/// The unknowns of each change come from a hidden field that is numbered with the change's index,
+/// so that an undecided rule can be traced to its resource. The number `count`, which no change
+/// has, is for the unknowns of invocations and published values.
 pub(super) fn plan_text(package: &str, plan: &PlanDocument, published: Option<&Output>) -> String {
     let mut out = String::new();
     if !package.is_empty() {

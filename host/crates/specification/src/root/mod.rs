@@ -506,6 +506,9 @@ impl Root {
     }
 
     /// Like [`Root::new_conversation`], with `terraform` in place of the root's own Terraform code.
+    ///
+    /// The evaluation that `root_settings` has left in `started` is taken, so at most one
+    /// conversation continues it. Any later one evaluates the settings again.
     fn conversation_of(
         &self,
         terraform: Option<Terraform>,

@@ -113,6 +113,10 @@ impl Published {
     }
 
     /// Adds a file that makes the value at a path unknown, and returns its text.
+    ///
+    /// `path` starts with `$roots`. The user's own declarations at that path are turned into hidden
+    /// fields, so that a default there cannot be mistaken for the real value. [`Self::check`] later
+    /// verifies that nothing else has given it a value.
     fn add_unknown(
         &mut self,
         package: &mut Package,
@@ -277,6 +281,9 @@ fn sensitive_paths_in(published: &Output, own: &Path) -> Vec<Path> {
 
 /// Turns the declarations of the field at a path into hidden fields. Removing them could leave an
 /// import unused.
+///
+/// `number` makes the hidden name unique for each path that is set aside. Only fields in plain
+/// struct literals are found, not those behind references or patterns.
 fn set_aside(declarations: &mut [Declaration], path: &[PathStep], number: usize) {
     let Some((PathStep::Attribute(first), rest)) = path.split_first() else {
         return;

@@ -68,6 +68,10 @@ pub(crate) fn select(
 
 /// Finds the element of a set that is closest to the `configured` element, and selects the part at
 /// `rest` in that element. `inner` is the schema of the elements.
+///
+/// A provider may reorder a set, so an index cannot be used. The result is null for an empty set.
+/// It is unknown if the configured element is not wholly known, or if the closest elements disagree
+/// while a part of the set is unknown.
 fn select_in_set(
     inner: Level<'_>,
     elements: &[Value],

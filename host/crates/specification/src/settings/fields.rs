@@ -10,6 +10,10 @@ use crate::nodes::{self, HostKind};
 use crate::tree::Tree;
 
 /// The value of a field, if the root has it.
+///
+/// No provider can answer yet, so the evaluator is told to assume that the loops and conditions
+/// which still wait will not change the field. Fails if skipped code or code that needs a provider
+/// might declare it, since a setting must never be silently missed.
 pub(super) fn root_field(
     evaluator: &mut RootEvaluator,
     name: &str,

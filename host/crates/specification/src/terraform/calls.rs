@@ -109,6 +109,9 @@ pub(super) fn read(
 
 /// Adds the calls in the files of a package. Returns the uses of `#Module` that are not for the
 /// first module of their package.
+///
+/// Each is keyed by its position, and has the index of its call in `calls`. [`redirect`] uses that
+/// index to point it to the definition that is generated for its module.
 fn find_calls(files: &[File], calls: &mut Vec<Call>) -> Result<HashMap<Span, usize>, Diagnostic> {
     let mut redirected = HashMap::new();
     for (path, declared) in uses(files, MODULES, "#Module") {

@@ -288,6 +288,10 @@ impl<'a> Matcher<'a> {
 
     /// Notes the optional fields of the expectation that cannot exist, since a misspelt optional
     /// field would always pass.
+    ///
+    /// A field cannot exist if the resource here has no such attribute, or if it names an address
+    /// without the index that its instances have. It goes to `impossible` rather than `mismatches`,
+    /// because the same code may apply to another place where the field does exist.
     fn check_optional(&mut self, place: ResultPlace<'_>, entries: &Entries) -> Evaluated {
         let result = self.result;
         let is_by_address = matches!(place.path.steps(), [PathStep::Attribute(name)] if matches!(name.as_str(), "actions" | "resources"));

@@ -234,6 +234,7 @@ fn merged_lifecycle(
         ignore_changes: layers
             .into_iter()
             .filter_map(|layer| layer.ignore_changes)
+            // `all` beats names, and names beat an empty list. Among equals, the last layer wins.
             .max_by_key(|(ignored, _)| match ignored {
                 IgnoreChanges::None => 0,
                 IgnoreChanges::Names(_) => 1,

@@ -103,6 +103,11 @@ impl Files {
     }
 
     /// Decides which files a call in the file `source` sees.
+    ///
+    /// `Moment::Plan` means the files as the plan saw them, and `Moment::Now` as they are now. A
+    /// call that the plan has recorded keeps `Moment::Plan` in the apply, because the plan was
+    /// approved with its result. A tentative call is not recorded. Saved plans store the IDs, so
+    /// the parts of an ID must not change.
     pub(crate) fn moment_of(
         &self,
         source: &Path,
@@ -272,6 +277,9 @@ impl Files {
     }
 
     /// Records an input. Returns whether it is the same as when it was first seen.
+    ///
+    /// A file in the module's own `download` is not recorded and always counts as the same, because
+    /// the lock file pins it.
     fn note(&self, download: Option<&Path>, real: &Path, name: String, contents: &[u8]) -> bool {
         if download.is_some_and(|top| real.starts_with(top)) {
             return true;

@@ -117,6 +117,10 @@ impl<'a> ModuleScope<'a> {
 
     /// Evaluates the attributes and nested blocks that are written in `content`, and checks that
     /// the required ones are set.
+    ///
+    /// `header` is where a missing argument is reported, and `position` collects the paths of the
+    /// marks. In the template for a `dynamic` block whose collection is unknown, the names of the
+    /// attributes are checked, but their values are not evaluated.
     fn entries(
         &self,
         members: SchemaMembers<'_>,

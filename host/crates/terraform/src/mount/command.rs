@@ -232,6 +232,9 @@ impl CommandNames<'_> {
 }
 
 impl Scope for CommandNames<'_> {
+    /// Returns the value that a reference starts with, and how many of its steps that has used up.
+    /// A creation-time provisioner reads the values that were captured with its body. Its own block
+    /// is not among them, so without `count` or `for_each` that name stands for `self`.
     fn resolve(&self, reference: &Reference<'_>) -> Result<(Value, usize), Diagnostic> {
         let CommandTemplate {
             setup,

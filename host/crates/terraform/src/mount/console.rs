@@ -227,6 +227,9 @@ impl Mount {
 }
 
 /// The value of a block with these objects, which are in the order of their keys.
+///
+/// Indexes that the state lacks are filled with unknown values, so that later objects keep their
+/// positions. A block without objects is unknown, or null if it has `enabled`.
 fn combined(
     repetition: &Repetition,
     objects: Vec<(Option<Key>, Value)>,

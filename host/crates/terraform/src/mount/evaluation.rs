@@ -135,6 +135,9 @@ pub(super) fn built_in(
 }
 
 impl Scope for ModuleScope<'_> {
+    /// Returns the value that a reference starts with, and how many of its steps that has used up,
+    /// such as 1 for `var.name` and 0 for `each`. Local bindings hide all other names. This never
+    /// waits: the caller must already have waited for the nodes that the expression refers to.
     fn resolve(&self, reference: &Reference<'_>) -> Result<(Value, usize), Diagnostic> {
         if let Some((_, value)) = self
             .bindings
@@ -243,6 +246,10 @@ impl Mount {
 
     /// Runs `work` in a module instance. If that calls provider functions whose results are
     /// missing, the node waits for them.
+    ///
+    /// `work` sees unknown values for such calls, so its result and its warnings are dropped, even
+    /// if the result is an error. The node runs again from the start once the engine has answered,
+    /// so `work` must be safe to repeat.
     pub(super) fn evaluate<T>(
         &mut self,
         id: NodeId,

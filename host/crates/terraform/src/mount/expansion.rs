@@ -234,6 +234,10 @@ impl ModuleScope<'_> {
 impl Mount {
     /// The instances of the block whose addresses start with `prefix`. If they are unknown and the
     /// purpose allows that, this is `None`.
+    ///
+    /// The instances are cached, so a node that starts over gets the same ones. A validation gets
+    /// one placeholder instead. If unknown instances are tolerated, the error is stored in
+    /// `trace.undecided`, so that a target which depends on this block can still be refused.
     pub(super) fn expand(
         &mut self,
         (id, module): (NodeId, ModuleId),

@@ -109,6 +109,10 @@ impl Graph {
     }
 
     /// Returns the nodes of the items if all are finished. Otherwise `waiter` waits for the rest.
+    ///
+    /// Nodes that do not exist yet are created and queued. After `NodeStop::Waiting`, the caller
+    /// must return: `waiter` is queued again once all that it waits for is there, and is then
+    /// evaluated from the start. The returned IDs have no duplicates.
     pub(super) fn need(
         &mut self,
         waiter: NodeId,

@@ -122,6 +122,10 @@ impl Mount {
 
     /// Evaluates the project's `import` block at `index`, and notes the ID or the identity for each
     /// of its targets.
+    ///
+    /// The block is skipped unless the run plans, applies, validates or generates code for its
+    /// target. Each noted target must later be taken by a body, or a full plan reports it as an
+    /// import to an instance that does not exist.
     pub(super) fn import(&mut self, id: NodeId, index: usize, turn: &mut Turn<'_>) -> NodeResult {
         let declarations = self.declarations(ModuleId::TOP);
         let is_generated = |import: &Import| {
@@ -212,6 +216,9 @@ impl ModuleScope<'_> {
     }
 
     /// Evaluates the keys in an import's `to`. The names between them have already been decoded.
+    ///
+    /// `keys` has one entry for each module call, and a last one for the resource. An entry stays
+    /// `None` if that step has no key.
     fn import_target(
         &self,
         Import {

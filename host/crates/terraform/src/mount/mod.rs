@@ -348,6 +348,10 @@ impl Mount {
 
     /// Evaluates until the batch is full or nothing is ready. Returns whether anything was
     /// evaluated.
+    ///
+    /// The first call emits the rules that hold for whole blocks, such as `prevent_destroy`, before
+    /// any body. A node with an error never finishes, so whatever waits for it is not evaluated,
+    /// and adds no further errors.
     pub fn advance(&mut self, turn: &mut Turn<'_>) -> bool {
         let is_first = !std::mem::replace(&mut self.has_started, true);
         if is_first && !self.validation.is_standalone {

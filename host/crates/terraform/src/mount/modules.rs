@@ -114,6 +114,10 @@ impl Mount {
 
     /// Creates the nodes of a new module instance that have an effect even if nothing refers to
     /// them.
+    ///
+    /// A node is evaluated only if something wants it, so whatever must always be emitted or
+    /// checked has to be listed here. Nothing is started for the console, or for a module whose
+    /// outputs a test overrides.
     pub(super) fn start_module(&mut self, id: ModuleId) {
         if self.overridden_outputs(id).is_some() || self.console.is_some() {
             return;
@@ -529,6 +533,9 @@ impl Mount {
 
     /// Evaluates `module.NAME` from the outputs of the call's instances: `only` one output, or all
     /// of them. As in Terraform, whatever refers to a whole module comes after everything in it.
+    ///
+    /// The value is unknown if the call's instances are. A call without instances has no outputs to
+    /// wait for, so the reader of one output waits for the arguments that this output would read.
     pub(super) fn call_outputs(
         &mut self,
         id: NodeId,

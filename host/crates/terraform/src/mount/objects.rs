@@ -117,6 +117,11 @@ impl Objects {
 impl Mount {
     /// Evaluates the node for the value of a block: asks the engine for the object of each
     /// instance, checks the postconditions, and combines the objects.
+    ///
+    /// This runs again from the start after each wait. The answers must therefore stay stored until
+    /// the postconditions are evaluated, which may wait for a provider function. The instances, the
+    /// emitted bodies and the answers are all in the same order. The value is unknown if the
+    /// block's instances are.
     pub(super) fn objects(
         &mut self,
         id: NodeId,

@@ -134,6 +134,11 @@ impl Mount {
 
     /// Evaluates the node of a provider configuration. It either emits an instance in this module,
     /// waits for one from CUE, or takes over an instance of the calling module.
+    ///
+    /// A `slot` is a provider package with an optional alias. The order of the arms is the
+    /// precedence: what the call passes, a test's mock, CUE's `$providers`, the module's own block,
+    /// and the caller's default configuration. An empty configuration is the last resort. `caller`
+    /// is `None` in the top module.
     pub(super) fn provider(
         &mut self,
         id: NodeId,
@@ -233,6 +238,9 @@ impl Mount {
     }
 
     /// Emits an instance for a block, or one with an empty configuration.
+    ///
+    /// `block` is `None` for the empty configuration. The address and the instance's number must be
+    /// taken only after the last step that can wait, because a node that waits starts over.
     fn configure(
         &mut self,
         id: NodeId,

@@ -59,6 +59,10 @@ impl Mount {
     /// Evaluates the node of a `resource`, `data` or `ephemeral` block, and emits a body for each
     /// of its instances. The result names those instances, and has no value: that comes from the
     /// engine's answers, in [`Mount::objects`].
+    ///
+    /// A node that has to wait runs again from the start, so no body may be emitted before the last
+    /// step that can wait. The bodies are emitted in the order of the block's instances, which
+    /// [`Mount::objects`] relies on.
     pub(super) fn resource(
         &mut self,
         id: NodeId,

@@ -73,6 +73,10 @@ impl ModuleScope<'_> {
 
     /// Evaluates one entry of `replace_triggered_by`. Returns the instances that it names, and the
     /// path of the attribute within them.
+    ///
+    /// An entry without a key names all instances of its block, and the root path means the whole
+    /// object. No instances are returned if they are unknown, or if the entry can never fire, which
+    /// adds to `warnings`.
     fn trigger(
         &self,
         entry: &Expression,

@@ -44,6 +44,10 @@ pub struct RealUse {
 
 /// Gives the module the provider configurations of the test file, and returns those that are mocks.
 /// `used` are the requirements of the module and of all below it.
+///
+/// `inner` is the name in the module, and `outer` the name in the test file. Without `providers` in
+/// the run, all configurations of the file keep their names. One for a provider that no module uses
+/// is skipped, and any other replaces the module's own block.
 pub(super) fn replace_providers(
     module: &mut Module,
     used: &[RequiredProvider],

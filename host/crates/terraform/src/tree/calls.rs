@@ -222,6 +222,10 @@ fn used(module: &Module) -> impl Iterator<Item = (ProviderName, Span)> {
 }
 
 /// The configurations that a module or those below it use, and that none of them sets.
+///
+/// A slot is a provider package with an optional alias. A nested module inherits only the
+/// configurations without an alias, and only those that its call does not pass. A `provider` block
+/// that sets nothing but an alias leaves its slot open.
 fn open_slots(tree: &Tree) -> BTreeSet<Slot> {
     let module = &tree.module;
     let required = module

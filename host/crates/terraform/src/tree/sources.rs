@@ -51,6 +51,9 @@ pub(super) fn constant_variables(module: &Module) -> impl Iterator<Item = &Arc<V
 }
 
 impl ConstantScope {
+    /// Creates the scope of one call of `module`, whose `path.module` is `path`. A constant
+    /// variable that gets no value, or a null that it does not allow, takes its default. If it has
+    /// none, that is an error only once the variable is used.
     pub(super) fn new(
         module: Arc<Module>,
         path: &str,
@@ -76,6 +79,7 @@ impl ConstantScope {
             used: RefCell::default(),
             locals: HashMap::new(),
         };
+        // Validate a copy, so that the variables which only validations read do not count as used.
         known.clone().validate(evaluator)?;
         Ok(known)
     }
@@ -220,6 +224,8 @@ impl ConstantScope {
         evaluator.evaluate(expression, self)
     }
 
+    /// The value of a constant variable, which is also noted as used. Returns `None` if the
+    /// variable is not declared or not constant, and fails if it is constant but has no value.
     fn variable(&self, name: &str, span: Span) -> Result<Option<Value>, Diagnostic> {
         let declared = self.module.variables.get(name);
         let Some(variable) = declared.filter(|variable| variable.is_constant) else {
@@ -243,6 +249,9 @@ impl ConstantScope {
 }
 
 impl Scope for ConstantScope {
+    /// Returns the value that a reference starts with, and how many of its steps that has used up:
+    /// 1 for the name after `var`, `local` or `path`. Anything else is not known before the plan,
+    /// so it is an unknown value, to which the evaluator applies all steps.
     fn resolve(&self, reference: &Reference<'_>) -> Result<(Value, usize), Diagnostic> {
         let value = match (reference.root, name_in(reference)) {
             ("var", Some(name)) => self.variable(name, reference.span)?,

@@ -215,6 +215,9 @@ impl<'r, 'a> TreeWalk<'r, 'a> {
         Ok(place)
     }
 
+    /// Finds the module at a local `source`, which is relative to its caller. The module belongs to
+    /// the same download as the caller, if any. [`Self::locate`] checks that it stays inside that
+    /// download, so the reader's scope is checked only for the user's own code.
     fn local(
         &self,
         caller: &ModuleLocation,
@@ -278,6 +281,9 @@ impl<'r, 'a> TreeWalk<'r, 'a> {
     }
 
     /// The values that `caller` gives to the constant variables of `module`.
+    ///
+    /// The result is empty if nothing can be given yet, as for a module that CUE calls. The
+    /// variables then have their defaults.
     fn given(
         &mut self,
         module: &Module,

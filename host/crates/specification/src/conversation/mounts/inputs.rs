@@ -146,6 +146,9 @@ impl InputConverter<'_> {
     }
 
     /// The value at a node in an output, and all marks of that output.
+    ///
+    /// Returns `None` unless the node is in an output of a Terraform module that CUE has already
+    /// read. The part inherits the marks of the collections around it.
     fn output_at(&self, node: Node) -> Option<(Value, Marks)> {
         let session = &self.cx.evaluator.session;
         let (holder, id) = nodes::ancestors(session, node)

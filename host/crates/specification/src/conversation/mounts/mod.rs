@@ -77,6 +77,10 @@ pub(super) struct Mounts {
 
 impl Mounts {
     /// Starts the mounts that can be started, and hands over what has been evaluated.
+    ///
+    /// A mount is a Terraform module or project that CUE uses. It is handed each field of its
+    /// `$inputs` and each instance in its `$providers` separately, so that two modules can feed
+    /// each other. Whatever is not ready stays here for a later turn.
     pub(super) fn feed(&mut self, cx: &mut Context, parts: ConversationParts<'_>) {
         let Some(terraform) = cx.terraform.clone() else {
             return;
@@ -124,6 +128,9 @@ impl Mounts {
     }
 
     /// Returns the fields of the mount's `$inputs`, if it has started.
+    ///
+    /// A mount that cannot start yet is parked for a later turn, and the errors of an invalid one
+    /// go to `cx`. Both give an empty list.
     fn start(
         &mut self,
         cx: &mut Context,
@@ -200,6 +207,9 @@ impl Mounts {
 
     /// Lets a mount evaluate as far as it can, and notes its new questions and invalid bodies.
     /// Returns whether it has made progress.
+    ///
+    /// The mount appends directly to `cx.events` and `cx.errors`, so their earlier lengths tell
+    /// which entries are new.
     fn evaluate(&mut self, cx: &mut Context, id: MountId) -> bool {
         let Some(Some(mount)) = self.started.get_mut(&id) else {
             return false;
@@ -233,6 +243,10 @@ impl Mounts {
     }
 
     /// Passes on the outputs and the resources that are awaited. Returns whether there were any.
+    ///
+    /// The outputs answer CUE's open questions, whose IDs are added to `answered`. The resources
+    /// are collected only if a `$depends_on` names this mount. An entry of `None` in `started` is a
+    /// module about which too little is known: its outputs are unknown, and it has no resources.
     fn deliver(
         &mut self,
         cx: &mut Context,

@@ -108,6 +108,11 @@ pub(super) struct MountStarter<'a> {
 impl MountStarter<'_> {
     /// Checks the fields of the mount and creates it. The result has no mount if its fields are
     /// unknown and the purpose allows that.
+    ///
+    /// A mount is a Terraform module that CUE calls or, if `called` is `None`, the root's own `.tf`
+    /// files. Only the names of its inputs are needed here, and their values follow later. After a
+    /// `NotReady` other than `Invalid`, this runs again from the start, so every step must be safe
+    /// to repeat.
     pub(super) fn start(mut self, depends_on: &mut DependsOn) -> Result<StartedMount, NotReady> {
         let RegisteredMount {
             node,
@@ -490,6 +495,9 @@ impl MountStarter<'_> {
     }
 
     /// The refresh age that `$lifecycle` sets for the data sources of the module.
+    ///
+    /// `None` means that no age is set. A command that needs nothing to be known
+    /// (`Demand::Nothing`) also gets `None` if a part of `$lifecycle` is unknown.
     fn data_refresh(&self) -> Result<Option<RefreshAge>, NotReady> {
         let is_usable = |lifecycle: &Tree| {
             self.cx.purpose.demand != Demand::Nothing || lifecycle.find(Tree::is_unknown).is_none()
@@ -512,6 +520,9 @@ impl MountStarter<'_> {
     }
 
     /// The moves of the mount, by its own `$from` or that of a group around it.
+    ///
+    /// The list is empty if no `$from` applies. Returns `NotReady::Blocked` while that `$from` has
+    /// not been read yet.
     fn previous_addresses(&self) -> Result<Vec<Move>, NotReady> {
         let RegisteredMount {
             address,

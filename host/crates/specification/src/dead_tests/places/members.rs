@@ -68,6 +68,10 @@ impl<'p> PlaceTable<'p> {
 
     /// The parts of a group that may declare the member `key`. Large groups are indexed by label on
     /// first use.
+    ///
+    /// In the index, `None` has the parts that may affect any label, so those are always included.
+    /// Alternatives are never filtered, because one that lacks the member still says that it may be
+    /// absent.
     fn relevant(&mut self, group: &Group, key: MemberKey) -> Vec<ValueShape> {
         let label = match key {
             MemberKey::Field(label) if group.how != Either && group.parts.len() >= INDEXED => label,

@@ -276,6 +276,9 @@ impl Embedder<'_> {
     }
 
     /// Decodes a file, and gives it a source in which Secrets are masked.
+    ///
+    /// Diagnostics quote sources, so they must not get the real text of a Kubernetes Secret.
+    /// Masking keeps every byte offset, so the spans in the decoded values stay valid.
     fn decode(
         &mut self,
         shown: &Path,

@@ -170,6 +170,9 @@ impl Mount {
     }
 
     /// Says why a block has no instance with a key. The reason is worded for a resource.
+    ///
+    /// Returns `None` if there is nothing to say: the block's `count` is not known, or the block is
+    /// not repeated and the address has no key.
     fn explain_repetition(
         &self,
         block: &RepeatedBlock<'_>,
@@ -208,6 +211,10 @@ impl Mount {
     }
 
     /// Terraform's address for one of pravo's, which does not say which segments are keys.
+    ///
+    /// The last segment may be a key or the name of the resource. It is read as a key if that gives
+    /// a block which is still declared, or if no other reading fits the recorded type. Returns
+    /// `None` if the address is outside this mount, or if neither reading fits.
     fn path_of(&self, deleted: &DeletedResource) -> Option<InstancePath> {
         let segments = deleted.address.segments();
         let prefix = self.prefix(ModuleId::TOP, []);

@@ -90,6 +90,8 @@ fn value_of(expression: &Expression, lookup: Lookup<'_>, nesting: u8) -> Option<
     }
 }
 
+/// The truth of a chain of `&&` or `||`, or of one comparison of strings or numbers. Returns `None`
+/// if it cannot be told. One operand that decides a chain is enough, even if others are not known.
 fn outcome_of(
     first: &Expression,
     rest: &[(Operator, Expression)],

@@ -118,6 +118,8 @@ impl Tracer<'_> {
         Some(element.with(&reads.keys()).with(self.reads(index).all()))
     }
 
+    /// Adds the elements of `list` and of its nested lists to `joined`. Returns `None` if their
+    /// positions cannot be told, and `joined` must then be discarded.
     fn flatten(&self, list: &Value, reads: &Reads, joined: &mut Joined) -> Option<()> {
         joined.keys.push(reads.keys());
         for entry in self.entries(list, reads)? {

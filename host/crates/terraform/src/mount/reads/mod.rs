@@ -207,6 +207,10 @@ impl Mount {
     }
 
     /// What each instance of a block reads. `whole` is all that the block refers to.
+    ///
+    /// The result has one entry for each of `repeats`, in their order, and is `None` unless this is
+    /// a plan. An instance that cannot be traced gets `whole`, because a result may name too many
+    /// resources, but never too few.
     pub(super) fn trace_resource(
         &self,
         (id, module): (NodeId, ModuleId),

@@ -313,6 +313,11 @@ impl<'a> Tracer<'a> {
     }
 
     /// Traces a `for` expression by running it again for each element of its collection.
+    ///
+    /// `keys` collects what has decided which members the result has, including the conditions of
+    /// the elements that are left out. A member's `presence` is what has decided that this one
+    /// exists. Returns `None` if a collection, a condition or a key cannot be evaluated, and the
+    /// caller then assumes that everything was read.
     fn comprehension(&self, each: &For) -> Option<Reads> {
         let collection = self.reads(&each.collection);
         let mut keys = vec![collection.keys()];
