@@ -57,6 +57,10 @@ impl<'a> MergeHints<'a> {
 
 /// Returns the manifest updated with the changes from `old` to `live` in the fields that it sets,
 /// and `live` in its stored form.
+///
+/// `old` is the object as it was recorded, and `live` must still have its `managedFields`, which
+/// show how lists are merged. `apiVersion` never drifts, and neither does a `status` that an apply
+/// cannot write.
 pub fn observe(
     manifest: &Value,
     old: &Value,
@@ -185,6 +189,9 @@ fn value_with_drift(own: &Value, old: &Value, new: &Value, fields: &MergeHints) 
 
 /// Like [`value_with_drift`], for the elements of a list. Elements that others add to a merged list
 /// are not drift. An atomic list is compared as a single value.
+///
+/// In a list that is merged by key, each element of `own` is matched with one in `old`, and that
+/// one with one in `new`. An element that `old` lacks has no position and stays as it is.
 fn list_with_drift(own: &[Value], old: &[Value], new: &[Value], fields: &MergeHints) -> Vec<Value> {
     let Some(keys) = fields.keys() else {
         return if fields.is_set() {

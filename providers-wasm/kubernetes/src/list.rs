@@ -116,6 +116,9 @@ impl PagedListing {
     }
 
     /// Collects the items that `pick` selects, until the list ends or at least `most` were seen.
+    ///
+    /// `most` counts all items, selected or not, and is only checked after a whole page. So even 0
+    /// reads one page. After a restart, `pick` sees the same items again.
     fn collect<T>(
         mut self,
         most: usize,
@@ -217,6 +220,9 @@ impl Api {
 
     /// Like [`Api::get_all`], but returns only the metadata of each object that has not changed
     /// since its recorded state, if there is one.
+    ///
+    /// There is one result for each element of `recorded`, in order, and `Ok(None)` means that the
+    /// object is gone. Passing `None` as the state has the object read in full.
     pub fn get_changed(
         &self,
         recorded: &[(&ObjectTarget, Option<&Value>)],

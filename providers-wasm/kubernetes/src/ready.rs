@@ -53,6 +53,9 @@ impl WaitConditions {
         readiness
     }
 
+    /// Checks the conditions in turn, and returns the first that does not hold. A
+    /// CustomResourceDefinition must be established even if nothing is awaited, because its kind
+    /// cannot be used before that.
     fn compare(&self, object: &Json) -> Readiness {
         if object["kind"] == "CustomResourceDefinition" {
             fail_on(object, "NamesAccepted", "status", "False")?;

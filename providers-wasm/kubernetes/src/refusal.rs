@@ -218,7 +218,8 @@ impl Status {
         self.has_only(|cause| !cause.field.is_empty())
     }
 
-    /// The refusal with only some of its misfits, unless there are none.
+    /// The refusal with only the schema mismatches that `wanted` accepts, or `None` if none are
+    /// left. The new message must stay in a form that `schema_mismatches` can parse.
     pub fn with_schema_mismatches(&self, wanted: impl Fn(&SchemaMismatch) -> bool) -> Option<Self> {
         let lines: Vec<_> = self
             .schema_mismatches()

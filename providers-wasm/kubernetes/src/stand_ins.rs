@@ -72,6 +72,10 @@ impl StandIns {
 
     /// Gives stand-ins the types that the server asks for. Where that does not help, the field or
     /// the list around it is left out. Returns whether anything has changed.
+    ///
+    /// The caller repeats the dry run while this returns `true`. Null stands for a field that is
+    /// left out. A corrected path replaces all stand-ins at or below it, and counts as invented
+    /// even if it held the object's current value before.
     pub fn correct(&mut self, refusal: &Status) -> bool {
         let mut changes = Vec::new();
         for mismatch in refusal

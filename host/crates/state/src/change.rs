@@ -15,6 +15,10 @@ use crate::tables::{Tables, dependents};
 
 impl Tables<'_> {
     /// Applies changes of a transaction, one after the other.
+    ///
+    /// Consecutive moves are collected, so that a record that depends on several moved ones is
+    /// rewritten once. That has to happen before any other kind of change, which may already use
+    /// the new addresses.
     pub(crate) fn apply(
         &mut self,
         changes: Vec<Change>,
@@ -120,6 +124,10 @@ impl Tables<'_> {
 
     /// The newest history entry of an address shares its body with the current record. This copies
     /// the body into the entry before the record changes.
+    ///
+    /// It must be called while `records` still has the old body. Nothing is copied if the entry is
+    /// a removal or has its body already, or if `transaction` has written it and is about to
+    /// overwrite it.
     fn copy_body_into_history(
         &mut self,
         address: &Address,
@@ -164,6 +172,9 @@ impl Tables<'_> {
         Ok(())
     }
 
+    /// Writes a record with its edges and a history entry. The record's `transaction` and
+    /// `has_deposed` are set here, whatever the caller has passed. The old body goes into the
+    /// history before it is overwritten.
     fn put(
         &mut self,
         mut record: Record,
@@ -320,6 +331,9 @@ impl Tables<'_> {
         Ok(entries)
     }
 
+    /// Files the versions in `entries`, which were read at `from`, under `to`, and adds them to any
+    /// history that `to` has. Each is stored with its own body, so none depends on the current
+    /// record.
     fn relocate_history(
         &mut self,
         from: &Address,
@@ -344,6 +358,9 @@ impl Tables<'_> {
 
     /// Records the address that a record had before a transaction. The record's earlier moves are
     /// filed under the new address, like its history.
+    ///
+    /// If a record moves twice in one transaction, the earlier entry is written last and wins, so
+    /// the table keeps the address from before the transaction.
     fn note_move(
         &mut self,
         from: &Address,
@@ -501,6 +518,9 @@ impl<'m> DependencyRenamer<'m> {
         }
     }
 
+    /// Returns the set with the addresses that its records have after all moves. A junction is a
+    /// large set that many records share. Junctions often differ in few addresses, so the last one
+    /// that was renamed in full serves as the base for the next.
     fn rename_set(&mut self, dependencies: &Dependencies) -> Dependencies {
         let Parts::Junction(junction) = dependencies.parts() else {
             return self.rename_each(dependencies.iter());

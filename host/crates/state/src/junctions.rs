@@ -89,6 +89,10 @@ impl Tables<'_> {
     }
 
     /// Stores the junctions that these dependencies refer to.
+    ///
+    /// A junction is a shared set of dependencies with two halves, which may be junctions too. One
+    /// that is in the cache is taken to be stored already, so the cache must be reset whenever a
+    /// transaction is rolled back or the tables are replaced.
     pub(crate) fn store_junctions(
         &mut self,
         dependencies: &Dependencies,
@@ -114,6 +118,9 @@ impl Tables<'_> {
     }
 
     /// Writes the edges of a record whose dependencies changed.
+    ///
+    /// The new edges are added before the old ones are removed. A junction that both sets contain
+    /// thus never loses its last dependent, and keeps the edges from its members.
     pub(crate) fn link(
         &mut self,
         dependent: &Address,

@@ -239,6 +239,10 @@ impl Log {
 
     /// Filters a view's open intents down to those whose run has ended and whose provider may have
     /// been called.
+    ///
+    /// An intent notes that a provider is about to be called. One without a known origin is kept,
+    /// and so is one whose run has left no usable notes of its calls: in doubt, it counts as
+    /// called.
     pub(crate) fn abandoned(
         self: &Arc<Self>,
         view: &View,

@@ -315,6 +315,9 @@ impl View {
         Ok(records)
     }
 
+    /// The versions that the transactions after `after` and up to `until` have written, ordered by
+    /// transaction and then by address. The result is empty if all of them were pruned, and an
+    /// error if only some were.
     fn read_history(&self, after: u64, until: u64) -> Result<Vec<HistoryEntry>, StorageFailure> {
         let Some(first) = after.checked_add(1).filter(|first| *first <= until) else {
             return Ok(Vec::new());
@@ -464,6 +467,9 @@ impl StateView for View {
         })
     }
 
+    /// The open intents whose run has ended and may have called a provider. The intents of a
+    /// transaction that is being written right now are left out. In doubt, an intent counts as
+    /// called.
     fn abandoned(&self) -> Result<Vec<Intent>, StateError> {
         let mut intents = self.intents()?;
         if intents.is_empty() || matches!(self.source, ViewSource::Memory) {

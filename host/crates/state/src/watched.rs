@@ -74,6 +74,8 @@ impl WatchedFile {
         self.database.as_ref().ok_or_else(|| went_back(&self.path))
     }
 
+    /// Runs `write` in a transaction, unless the file has been replaced. The stamp is renewed even
+    /// after a failure, which may have changed the header too. It keeps its old inode.
     pub(crate) fn transact(
         &mut self,
         write: impl FnOnce(&WriteTransaction) -> Result<(), StorageFailure>,

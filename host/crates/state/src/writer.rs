@@ -275,6 +275,10 @@ impl WriterThread {
     }
 
     /// Writes commits until the transaction is finished or the writer is dropped.
+    ///
+    /// Returns the request to finish, or `None` if the writer was dropped without one. The first
+    /// commit carries the transaction's record, so a transaction without commits leaves no trace
+    /// until it finishes. All calls in a batch get the same result.
     fn serve(&mut self, receiver: &Receiver<Message>) -> Option<FinishRequest> {
         let mut finish = None;
         while finish.is_none() {
@@ -320,6 +324,9 @@ impl WriterThread {
         }
     }
 
+    /// Writes one batch. The journal, which saves the results that the state does not take, has to
+    /// learn of the commit before the write, so that it can save them during an outage. A failure
+    /// of the journal ends the transaction like a failed write.
     fn commit(&mut self, commit: Commit) -> Result<(), StateError> {
         let Some(journal) = self.sink.journal() else {
             return self.write(commit, |sink, commit| sink.commit(commit));
@@ -359,6 +366,9 @@ impl WriterThread {
         }
     }
 
+    /// Writes the commit that ends the transaction. Of `outcome`, only the counts and the end time
+    /// are used. After an earlier failure the sink gets one chance to catch up, and otherwise that
+    /// failure is returned.
     fn finish(
         &mut self,
         outcome: TransactionRecord,

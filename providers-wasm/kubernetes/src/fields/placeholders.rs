@@ -20,6 +20,10 @@ const ACCESS_RULES: [&str; 5] = [
 
 /// The empty values of a request body that have been filled in. Anyone may fill in a well-known
 /// placeholder, and a controller may fill in others.
+///
+/// The result has the paths that are blank in `body`, have a value in `live`, and belong to a
+/// manager other than the one in the object's mark. They are no drift, and an apply leaves them
+/// out.
 pub fn filled(body: &Json, live: &Json) -> FieldSet {
     let own = mark(live).map(manager_of).unwrap_or_default();
     let is_access_rule = body["kind"]

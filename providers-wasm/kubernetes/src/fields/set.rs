@@ -197,6 +197,9 @@ impl FieldSet {
 
     /// The parts of `source` that are in this set, if there are any. `step` selects `source` in its
     /// parent, and supplies the keys if `source` is a list element.
+    ///
+    /// A value that is owned as a whole is copied whole. A list element gets its keys even if they
+    /// are not in the set, because it could not be identified otherwise.
     fn extract(&self, source: &Json, step: &str) -> Option<Json> {
         if source.is_null() {
             return None;

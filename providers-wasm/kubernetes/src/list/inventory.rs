@@ -169,6 +169,10 @@ fn sort_key(id: &ObjectId) -> (Option<&str>, &str, &str, &str) {
 
 impl Inventory {
     /// Lists the metadata of these kinds.
+    ///
+    /// `None` lists across all namespaces. Nothing fails: a list that is refused or cut short
+    /// becomes a gap. Once the inventory is full or late, only the first pages are used, which have
+    /// been fetched already.
     pub fn of(kinds: &[Kind], namespace: Option<&str>, api: &Api) -> Self {
         let mut inventory = Self::default();
         let requests = kinds.iter().map(|kind| {
@@ -357,6 +361,9 @@ impl RecentInventories {
 
 impl Api {
     /// An inventory that covers the scope, and possibly more.
+    ///
+    /// The caller has to filter by namespace, since it may get the inventory of all namespaces.
+    /// That one is only used if none of its lists has failed or was cut short.
     pub fn inventory(&self, scope: &InventoryScope) -> Rc<Inventory> {
         let mut recent = self.inventories.0.borrow_mut();
         if recent

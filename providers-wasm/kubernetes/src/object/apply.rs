@@ -102,6 +102,11 @@ fn is_own_object(live: &Json, prior: &Object, claim: &OwnershipClaim) -> bool {
 
 /// Creates the object. If it already exists with this project's mark, adopts and updates it. Fails
 /// if it exists without that mark.
+///
+/// The mark is the annotation that names the owning project, so such an object is left from a lost
+/// response or from an earlier record. The adoption gives it a new mark, so that deleting the
+/// earlier record leaves it alone. There is no recorded manifest, so `nothing` stands in for the
+/// prior object.
 fn create_or_adopt(object: &mut Object, target: &ObjectTarget, context: &Context) -> Result<Json> {
     let api = context.configuration;
     let outcome = create_request(object, target, api)?.send();
@@ -138,6 +143,10 @@ fn create_or_adopt(object: &mut Object, target: &ObjectTarget, context: &Context
 
 /// Updates the recorded object. If the object is gone, its name must be free or belong to a copy
 /// that was restored from a backup.
+///
+/// Fields are taken from other managers before the write, because a server-side apply only removes
+/// fields that its own manager owns. The first update after an import also renews the mark, so that
+/// an earlier record of the same object notices the import.
 fn update_own(
     prior: &Object,
     object: &Object,
@@ -212,6 +221,10 @@ fn update_own(
 
 /// Takes the defaults that made the server refuse an update, so that the next attempt removes them.
 /// Returns whether there were any.
+///
+/// A default has no owner, so an apply would keep it even if the new manifest makes it invalid. A
+/// dry run as a new object shows which defaults should remain. If that dry run fails, the result is
+/// `false`, and the caller reports the original error.
 fn take_stale_defaults(object: &Object, update: &UpdateRequest, error: &Error) -> Result<bool> {
     let invalid = error
         .status()
@@ -235,6 +248,9 @@ fn take_stale_defaults(object: &Object, update: &UpdateRequest, error: &Error) -
 
 /// Reads the object, and rewrites its `managedFields` with the takeover that `decide` returns.
 /// Returns whether there was anything to take.
+///
+/// `decide` is called again with the fresh object whenever a write loses a race. An object that is
+/// gone has nothing to take.
 fn take_over(
     update: &UpdateRequest,
     decide: impl Fn(&Json) -> Result<FieldTakeover>,

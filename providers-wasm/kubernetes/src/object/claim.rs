@@ -72,6 +72,10 @@ impl OwnershipClaim {
     }
 
     /// The record's claim, with this project's mark if it has none or has another project's.
+    ///
+    /// Nothing is stored. If the mark is replaced, the field manager keeps its name, and the old
+    /// mark moves to `previous_mark`, where it is still expected on the object until an update has
+    /// run.
     pub fn load(context: &Context) -> Self {
         let mut claim = Self::as_stored(context);
         if claim.mark.is_empty() {
@@ -89,6 +93,9 @@ impl OwnershipClaim {
     }
 
     /// Claims an object under its current mark.
+    ///
+    /// This replaces the whole claim, so `home`, `must_wait` and `previous_mark` are reset. Set
+    /// them afterwards if they apply.
     pub fn store(context: &Context, id: &ObjectId, live: &Json, migration: Migration) {
         let claim = Self {
             id: id.to_string(),
@@ -100,6 +107,9 @@ impl OwnershipClaim {
     }
 
     /// Claims an imported object, which may still have the mark of another project.
+    ///
+    /// Another project's mark is kept as `previous_mark`, and `mark` stays empty until `load` fills
+    /// in this project's.
     pub fn store_imported(context: &Context, id: &ObjectId, live: &Json) {
         match manifest::mark(live) {
             Some(mark) if owner_of(mark) != context.configuration.owner => Self {

@@ -192,6 +192,10 @@ struct ImmutableComparison {
 impl ImmutableComparison {
     /// Whether the new manifest certainly changes the value at the path `names`. `old`, `new` and
     /// `live` are that value in the recorded manifest, the new manifest and the recorded object.
+    ///
+    /// A value that equals either `old` or `live` is no change, since the server may have rewritten
+    /// what the manifest said. In doubt the result must be `false`, because `true` destroys the
+    /// object. `names` is restored before returning.
     fn differs<'v>(&self, [old, new, live]: [&'v Value; 3], names: &mut Vec<&'v str>) -> bool {
         let name = names.last().copied().unwrap_or_default();
         let parent = names.iter().rev().nth(1).copied().unwrap_or_default();

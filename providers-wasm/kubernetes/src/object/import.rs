@@ -57,17 +57,27 @@ pub fn needs_update(recorded: &Object, context: &Context) -> bool {
 }
 
 /// Whether an update is only the host's request to mark an imported object.
+///
+/// A pending migration means that no real update has followed the import yet.
 pub fn is_unchanged(prior: &Object, planned: &Object, context: &Context) -> bool {
     OwnershipClaim::load(context).migration == Migration::Pending
         && prior.to_value() == planned.to_value()
 }
 
 /// Marks an imported object, and leaves all other fields with their managers.
+///
+/// The mark is the annotation that names the owning project. An object that already has exactly
+/// this project's mark gets one with a new `adopted at` part, so that an earlier record of the
+/// object notices the import. Any other object gets the claim's mark in a server-side apply of that
+/// annotation alone. Either way the migration stays `Pending`, which leaves the takeover of the
+/// installer's fields to the first real update.
 pub fn set_mark(imported: &Object, context: &Context) -> Result<()> {
     let api = context.configuration;
     let claim = OwnershipClaim::load(context);
     let target = imported.location(api)?;
     let live = api::object(Request::get(api.url(&target)).send())?;
+    // If `managedFields` name a version that is no longer served, a write would fail or erase all
+    // managers, so that is repaired first.
     let live = dropped_versions::repair_once(&live, &target, api)?.unwrap_or(live);
 
     if let Some(mark) = claim.renewed_mark(&live) {
@@ -79,6 +89,7 @@ pub fn set_mark(imported: &Object, context: &Context) -> Result<()> {
             &marked,
             json!({"managedFields": live["metadata"]["managedFields"]}),
         );
+        // The claim has to expect the new mark, which `store` reads from `marked`.
         OwnershipClaim::store(context, &target.id, &marked, Migration::Pending);
         return Ok(());
     }
@@ -102,10 +113,14 @@ pub fn set_mark(imported: &Object, context: &Context) -> Result<()> {
     let metadata =
         json!({"name": target.id.name, "uid": imported.uid(), "annotations": {OWNER: claim.mark}});
     let body = json!({"apiVersion": target.kind.api_version, "kind": target.id.kind, "metadata": metadata});
+    // The apply is forced only if the object has a mark already, since another manager may own that
+    // annotation.
     api::object(
         api.patch(&target, &body, claim.manager(), mark(&live).is_some())
             .send(),
     )?;
+    // `load` fills in this project's mark if the stored claim has none. The object has that mark
+    // now, so the claim is stored as it was loaded.
     claim.save(context);
     Ok(())
 }

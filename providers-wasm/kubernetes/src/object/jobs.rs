@@ -49,6 +49,9 @@ pub fn is_removing_itself(live: &Json) -> bool {
 }
 
 /// Whether an object that is gone was a Job that the cluster removed after it finished.
+///
+/// This goes by the record alone, so the caller has to check that the Job is gone. A Job that was
+/// last seen running counts too, if its time to live may have passed since its creation.
 pub fn has_removed_itself(object: &Object) -> bool {
     expiring_job(object).is_some_and(|job| {
         is_true(&job, "Complete")
@@ -155,6 +158,9 @@ fn replace_if_needed(plan: &mut Plan<Object>, context: &Context) -> Result<()> {
 }
 
 /// The recorded Job, if pravo has never seen it satisfy the planned wait.
+///
+/// Returns `None` unless the Job has a time to live and there is a wait. An unchanged wait counts
+/// as satisfied unless the claim says that the last apply ended too early.
 fn unconfirmed_job(prior: &Object, planned: &Object, claim: &OwnershipClaim) -> Option<Json> {
     let wait = planned.wait.known()?;
     if !claim.must_wait && planned.wait == prior.wait {
@@ -166,6 +172,9 @@ fn unconfirmed_job(prior: &Object, planned: &Object, claim: &OwnershipClaim) -> 
 /// The result of an update that leaves the manifest of a finished Job as it is, because it only
 /// waits again or changes a setting such as `timeout`. If the Job has removed itself, or is about
 /// to, an apply would run it again.
+///
+/// Returns `None` if the ordinary update has to run. Otherwise nothing is written to the cluster,
+/// and the result is the new record.
 pub fn update_record(
     prior: &Object,
     planned: &Object,

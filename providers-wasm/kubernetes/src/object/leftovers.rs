@@ -65,6 +65,9 @@ impl ManifestChange<'_> {
 
     /// Adds to `kept` the removed fields at or below `path` that still have their old value in the
     /// answer. `owned` has the fields of all managers at `path`.
+    ///
+    /// A value that is owned as a whole is skipped, because it still has an owner. The elements of
+    /// a list are found through `owned`, since only `managedFields` say which keys identify them.
     fn collect(&self, path: &mut Vec<String>, owned: &FieldSet, kept: &mut FieldSet) {
         let [old, new, answer] =
             [self.old, self.new, self.answer].map(|object| step::follow(object, path));

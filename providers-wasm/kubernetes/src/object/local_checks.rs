@@ -100,6 +100,9 @@ fn check_namespace(
 
 /// Names the Service that has a port or an address which the planned one asks for. The host refuses
 /// the plan unless it also changes or deletes that Service.
+///
+/// The Service that this one replaces is no obstacle. A plan that already has a prerequisite keeps
+/// it, since there is room for only one.
 fn check_ports(plan: &mut Plan<Object>, context: &Context) {
     let api = context.configuration;
     let planned = &plan.planned;
@@ -206,6 +209,9 @@ struct LocalUpdate<'a> {
 }
 
 impl<'a> LocalUpdate<'a> {
+    /// Works out what the apply would send, and who would own which fields afterwards, without a
+    /// request. Unknown values are replaced with stand-ins, so a finding about such a field cannot
+    /// be trusted.
     fn new(
         prior: &Object,
         planned: &'a Object,
@@ -282,6 +288,8 @@ impl<'a> LocalUpdate<'a> {
         change.kept_by_managers()
     }
 
+    /// Checks whether the update scales the workload down. There is no dry run, so this builds the
+    /// few fields of the result that `ScalingChange` reads, and has to follow any change to those.
     fn scaling(&self) -> Option<Diagnostic> {
         let policy = "persistentVolumeClaimRetentionPolicy";
         let start = self.value_after(&["spec", "ordinals", "start"]);
@@ -308,6 +316,9 @@ impl<'a> LocalUpdate<'a> {
     }
 
     /// The fields of other managers that the update changes or removes.
+    ///
+    /// Leaves out empty values that others have filled in, which the apply gives up, the fields of
+    /// the tools that an imported object comes from, and fields with unknown values.
     fn conflicts(&self) -> Vec<FieldConflict> {
         let filled_in = placeholders::filled(&self.update.body, self.live);
         let mut conflicts = self.takeover.conflicts.clone();

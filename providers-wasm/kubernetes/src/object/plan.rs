@@ -40,6 +40,10 @@ struct DryRun<'a> {
 }
 
 /// Plans the creates and updates in `plans`, with a dry run for each object that changes.
+///
+/// A plan whose `object` is known has no change and gets no dry run. Making `object` unknown
+/// therefore forces an update, for an import that still needs one and for a wait that did not
+/// finish.
 pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
     for (plan, context) in &mut plans {
         if plan.prior.as_ref().is_some_and(|prior| {
@@ -89,6 +93,10 @@ fn namespace_warning(plan: &Plan<Object>, default: &str) -> Option<Diagnostic> {
 
 /// Sends the dry runs of all plans concurrently, and completes each plan from its response. Plans
 /// without an accepted dry run get the local checks instead.
+///
+/// `requests` must stay parallel to `asked`. `objects` has an element only for each dry run with
+/// `reads`, in the same order. A dry run without stand-ins counts as accepted if it has made
+/// `object` known.
 fn dry_run_all(plans: &mut [(&mut Plan<Object>, &Context)]) {
     let Some(api) = plans.first().map(|(_, context)| context.configuration) else {
         return;
@@ -152,6 +160,9 @@ fn dry_run_all(plans: &mut [(&mut Plan<Object>, &Context)]) {
 /// Looks for the objects of creates that have no successful dry run, and warns at `id` about those
 /// that belong to someone else. The host then moves a record, adopts the object or refuses the
 /// plan.
+///
+/// An object with this project's mark sets `preexisting` instead, because the apply adopts it. The
+/// object that a create replaces is expected to exist, so it is not looked up.
 fn check_names(plans: &mut [(&mut Plan<Object>, &Context)]) {
     let Some(api) = plans.first().map(|(_, context)| context.configuration) else {
         return;
@@ -224,6 +235,10 @@ pub fn mark_unchecked(plan: &mut Plan<Object>, reason: &str) {
 
 /// Plans the object's ID, and builds its dry run. Returns `None` if there is no dry run, because
 /// the object is replaced under another name or too much of it is unknown.
+///
+/// A stand-in is a value that takes the place of an unknown one, so that the server can check the
+/// rest. In the plan for the new object of a replacement, the claim is that of the old object,
+/// whose namespace a manifest without one keeps.
 fn prepare<'a>(
     plan: &mut Plan<Object>,
     context: &Context<'a>,
@@ -279,6 +294,9 @@ fn prepare<'a>(
 }
 
 impl<'a> DryRun<'a> {
+    /// Prepares the dry run and its request. Unless `stand_ins` is empty, its manifest is sent in
+    /// place of the planned one, which still has unknown values. An update is not forced, so that
+    /// the server reports its conflicts.
     fn new(
         plan: &Plan<Object>,
         context: &Context<'a>,
@@ -416,6 +434,8 @@ fn replace_without_server(plan: &mut Plan<Object>, context: &Context) -> Result<
 }
 
 /// Plans for a user who may read the object, but not write it.
+///
+/// Unknown `conflicts` are also how the local checks recognise such a plan.
 fn conclude_read_only(plan: &mut Plan<Object>, context: &Context) -> Result<()> {
     let api = context.configuration;
     mark_unchecked(plan, "this user may not write it");
@@ -435,6 +455,9 @@ fn conclude_read_only(plan: &mut Plan<Object>, context: &Context) -> Result<()> 
 }
 
 /// Completes the plan for a new object from `outcome`, the response to its dry run.
+///
+/// A 409 means that the name is taken. That is no error here, because `check_names` then finds out
+/// whose object it is. A refusal that only a stand-in may have caused leaves `object` unknown.
 fn conclude_create(
     plan: &mut Plan<Object>,
     context: &Context,
@@ -487,6 +510,10 @@ pub fn plan_from_dry_run(plan: &mut Plan<Object>, answer: Value, prior: &Value) 
 
 /// Completes a plan whose dry run failed with `error`. If the apply may still succeed, for example
 /// once a missing namespace exists, marks the plan as unchecked. Otherwise reports the error.
+///
+/// `target` is `None` if the object's location is not at hand, which skips the checks that need it.
+/// A create whose claim has an ID is the second half of a replacement, and that ID is the old
+/// object's.
 pub fn conclude_refused(
     plan: &mut Plan<Object>,
     context: &Context,

@@ -132,6 +132,10 @@ impl<'a> UpdatePlanner<'a> {
 
     /// Completes the plan from `answer`, the result of an accepted dry run. `is_uncontested` says
     /// that the update has no conflicts.
+    ///
+    /// The takeover is the move of other managers' fields to pravo's, which only the apply can do.
+    /// The outcome is a replacement, no change at all for an import that is only spelled
+    /// differently, or an update whose `object` comes from `answer`.
     fn accepted(&mut self, mut answer: Json, is_uncontested: bool) -> Result<()> {
         // The dry run could not remove the fields that are taken over, so predict the effect.
         let mut copy = None;
@@ -222,6 +226,9 @@ impl<'a> UpdatePlanner<'a> {
 
     /// Dry-runs the removal of the fields that the takeover removes, and returns the refusal if any
     /// are immutable. In a built-in kind, a null has the same effect as a removal.
+    ///
+    /// Returns `None` for a custom kind, if there is nothing to remove, and if the probe fails for
+    /// any other reason. The probe is forced, because other managers still own those fields.
     fn immutable_removals(&self) -> Option<Status> {
         let mut probe = self.update.clone();
         let values = self
@@ -269,6 +276,10 @@ impl<'a> UpdatePlanner<'a> {
 
     /// Whether everything that the server finds invalid is due to fields that the apply removes
     /// first, which a dry run cannot do.
+    ///
+    /// Those are the fields that the takeover removes, and defaults without an owner that a new
+    /// object would not get. The evidence is that the server accepts the same manifest for a new
+    /// object.
     fn is_about_old_fields(&self, refusal: &Status) -> Result<bool> {
         let invalid = refusal.invalid_fields();
         if invalid.is_empty() {
@@ -315,6 +326,9 @@ impl<'a> UpdatePlanner<'a> {
 
 /// Whether `old` has every field of `new`, apart from empty ones and those that the server dropped
 /// from `object`.
+///
+/// `old` and `new` are the same part of the two request bodies, and `object` is that part of the
+/// dry run's result. Only presence is compared, not values. List elements are matched by position.
 fn has_fields_of(old: &Json, new: &Json, object: &Json) -> bool {
     match new {
         _ if step::is_blank(new) => true,

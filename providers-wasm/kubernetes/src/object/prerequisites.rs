@@ -103,6 +103,10 @@ fn given_up(
 }
 
 /// Describes what blocks the apply, if other objects in this run may be about to resolve it.
+///
+/// `attempts` includes the one that has just failed. An error about the schema may be permanent, so
+/// it only counts for the first few attempts, and only if the plan has named a definition as the
+/// prerequisite.
 fn obstacle(object: &Object, error: &Error, attempts: usize) -> Option<Obstacle> {
     let awaits_schema = object
         .prerequisite

@@ -17,6 +17,10 @@ use crate::mark::{is_made_by, owner_of};
 
 /// Refreshes the records with as few requests as possible. Returns a result for each in the same
 /// order, which is `None` if the object counts as deleted.
+///
+/// The target of a record is `Ok(None)` if the server no longer has its kind, which counts as
+/// deleted. `answers` has one element for each target that was found, and must be consumed in that
+/// order.
 pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Object>>> {
     let Some(api) = recorded.first().map(|(_, context)| context.configuration) else {
         return Vec::new();
@@ -71,6 +75,9 @@ pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Ob
 
 /// Updates a record from `live`, the object that now has its name. Returns whether the record
 /// stays, which it may for a Job that has deleted itself after it finished.
+///
+/// `live` is `None` if no object has the name. A record without a UID comes from a create that was
+/// interrupted before its response was stored.
 fn refresh_or_recover(
     object: &mut Object,
     target: &ObjectTarget,
@@ -103,6 +110,10 @@ fn needs_whole(object: &Object, api: &Api) -> bool {
 
 /// Updates a record from `live`, and writes any drift into its manifest. Returns `false` if the
 /// live object is not the recorded one, or now belongs to another project.
+///
+/// Unless the UID or the resource version differs or `needs_whole` holds, `live` may have only
+/// metadata, and must not be compared with the record. `note_killed_update` compares with the old
+/// record, so it has to run before `observe` replaces that.
 fn refresh(
     object: &mut Object,
     target: &ObjectTarget,

@@ -50,6 +50,9 @@ fn is_custom(object: &Object) -> bool {
 /// These are assumed to name the same object: a manifest that is entirely unknown, an unknown
 /// namespace, and any unknown name of an object that may hold data. If the assumption turns out to
 /// be wrong, the apply stops.
+///
+/// `before` is the recorded ID. The array `old` must keep the order of `NAMING_FIELDS`, with the
+/// group in the place of `apiVersion`, because another version is still the same object.
 pub fn for_name(prior: &Object, before: &ObjectId, manifest: &Value) -> Vec<Path> {
     let old = [
         Some(&before.group),
@@ -78,6 +81,10 @@ pub fn for_name(prior: &Object, before: &ObjectId, manifest: &Value) -> Vec<Path
 }
 
 /// The fields that force a replacement, after the server refused an update.
+///
+/// A replacement deletes the old object first, so the manifest is dry-run under another name to see
+/// whether it could be created. Refusals that are due to that name, a missing prerequisite, or
+/// something that the old object holds do not count. A custom resource is never replaced this way.
 ///
 /// # Errors
 /// If the refusal has another cause, the object may hold data, or the server would refuse the new

@@ -69,6 +69,10 @@ impl ScalingChange<'_> {
     }
 
     /// Describes the claims that the cluster deletes with the Pods that are no longer needed.
+    ///
+    /// `old` and `new` are the ordinals of the Pods before and after the change, and Pods can drop
+    /// out at either end. One name more than is shown is collected, to find out whether there are
+    /// more.
     fn lost_claims(&self, old: Range<i64>, new: &Range<i64>) -> Option<String> {
         let when_scaled = text_at(
             self.after,

@@ -22,6 +22,9 @@ use crate::ready::{NotReady, WaitConditions};
 const POLLS_UNTIL_REASONS: usize = 8;
 
 /// Waits for the resource's `wait` conditions, and stores the last observed state of its object.
+///
+/// `applied` is the response to the write, and serves as the first poll. `object.object` must be
+/// null on entry, so that this response becomes the base against which drift is measured.
 pub fn run(
     object: &mut Object,
     target: &ObjectTarget,
@@ -117,6 +120,8 @@ pub fn awaited(object: &Object) -> WaitConditions {
 }
 
 /// Reads the object again, updates `last_seen`, and checks whether the wait is over.
+///
+/// An object with another UID counts as deleted.
 fn poll(
     object: &mut Object,
     target: &ObjectTarget,

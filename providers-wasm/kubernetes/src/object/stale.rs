@@ -29,6 +29,9 @@ pub fn defaults(refused: &str, live: &Json, copy: &Json, owned: &FieldSet) -> Fi
 }
 
 /// Adds to `stale` the fields at or below `path` that `live` has, `copy` lacks and nobody owns.
+///
+/// `copy` is the dry run of a new object. Unlike in `leftovers`, `owned` is the set for the whole
+/// object, and is not narrowed on the way down. `path` is restored before returning.
 fn collect(
     path: &mut Vec<String>,
     live: &Json,

@@ -48,6 +48,12 @@ impl FieldTakeover {
     /// Decides which fields of `live` move to pravo's manager: those of the tools that installed an
     /// imported object, and additions that count as drift. Only fields in the recorded manifest are
     /// removed, because those are the ones that the plan shows.
+    ///
+    /// `claim.inherits_from` recognises those tools, and the migration is pending from an import
+    /// until its first update. Such a manager gives pravo the fields that either manifest sets, and
+    /// keeps only the others that it meant to set, as opposed to the server's defaults. With
+    /// `detect_added_fields`, any other manager loses the additions that a refresh has written into
+    /// the recorded manifest, unless the new manifest sets them too.
     pub fn new(
         prior: &Object,
         planned: &Object,
@@ -57,6 +63,8 @@ impl FieldTakeover {
     ) -> Result<Self> {
         let mut old = body(&prior.manifest, &claim.mark)?;
         let new = &update.body;
+        // A saved plan withholds the secrets of an imported manifest as nulls. `within` ignores
+        // nulls, so those fields would be neither taken nor removed.
         if claim.migration == Migration::Pending {
             restore_withheld(
                 &mut old,
@@ -94,6 +102,8 @@ impl FieldTakeover {
                     .foreign
                     .add(remaining.as_ref().unwrap_or(&manager.fields));
             }
+            // `write` finds these by position, so every entry of `managedFields` needs one. `None`
+            // leaves the entry as it is, and an empty set drops the entry.
             takeover.remaining.push(remaining);
         }
 
@@ -102,6 +112,9 @@ impl FieldTakeover {
     }
 
     /// Takes the fields of a manager that only the recorded manifest has, and returns the rest.
+    ///
+    /// Returns `None` if there are no such fields, so that the manager's entry stays as it is. The
+    /// taken fields are listed as conflicts, because removing them needs the user's consent.
     fn take_additions(
         &mut self,
         manager: &FieldManager,
@@ -150,6 +163,9 @@ impl FieldTakeover {
     }
 
     /// The managers of a dry run's result, as they will be after the takeover.
+    ///
+    /// Other managers keep only the fields that are in `self.foreign` and still have a value in
+    /// `answer`. The manager `own` is unchanged, and so are all managers if nothing is taken.
     pub fn managers_after(&self, answer: &Json, own: &str) -> Vec<FieldManager> {
         let mut all = managers(answer);
         for manager in all
@@ -171,6 +187,10 @@ impl FieldTakeover {
 
     /// Writes the new `managedFields`. The server returns 409 if the object has changed since it
     /// was read.
+    ///
+    /// `live` must be the object that the takeover was decided for, because `remaining` follows the
+    /// order of its entries. The entry of pravo's manager is created if it is missing, and goes
+    /// last.
     pub fn write(&self, live: &Json, update: &UpdateRequest) -> Result<()> {
         let all = managers(live);
         let mut own = fields_of(all.iter().filter(|manager| manager.is(&update.manager)));

@@ -83,6 +83,9 @@ impl<'a> UpdateRequest<'a> {
 
     /// Continues from the response to an unforced request. If there are conflicts, it gives up the
     /// placeholders that others have filled in, and then forces the rest if `may_force` agrees.
+    ///
+    /// A placeholder is an empty value such as `caBundle: ""`. Giving it up removes it from
+    /// `self.body` for all later requests too. `may_force` is only called if conflicts remain.
     pub fn resolve(
         &mut self,
         first: http::Result<Response>,

@@ -13,6 +13,10 @@ const CLAIMS_SHOWN: usize = 10;
 const SIZE: [&str; 4] = ["spec", "resources", "requests", "storage"];
 
 /// Warns about the claims that stay smaller than the templates of a replaced StatefulSet.
+///
+/// Existing claims are reused, and a template only applies to new ones. There is nothing to say if
+/// the claims are deleted with the old StatefulSet. `orphans` means that its deletion policy is
+/// `Orphan`, which keeps them.
 pub fn smaller_claims(
     id: &ObjectId,
     before: &Value,

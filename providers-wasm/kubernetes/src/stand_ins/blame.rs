@@ -42,6 +42,9 @@ impl StandIns {
     }
 
     /// Like [`Self::without_blamed`], for a refusal by the server.
+    ///
+    /// Returns `None` if stand-ins may explain all of the refusal, so that the plan must not fail
+    /// because of it.
     pub fn refusal_without_blamed(&self, refusal: Status) -> Option<Status> {
         let is_about_contents = matches!(refusal.code, 400 | 403 | 413 | 422)
             && !refusal.is_write_denied()
@@ -75,6 +78,9 @@ impl StandIns {
         !self.touched_by(field).is_empty()
     }
 
+    /// Whether a stand-in may be the reason for one cause of a refusal. That is so if the cause is
+    /// about its field or quotes its invented number. It is also so if the rule may compare several
+    /// fields, unless all stand-ins are in fields that no other rule looks at.
     fn may_have_caused(&self, cause: &Cause) -> bool {
         let touched = self.touched_by(&cause.field);
         if cause.is_immutable() {

@@ -78,6 +78,10 @@ impl Instance {
 
     /// Predicts whether the lists of requests allow a change, by putting its values into the
     /// requests that earlier changes of the same kind have sent.
+    ///
+    /// The same kind of change may have been made in several ways, and it is not known which one
+    /// applies. So the result is only `Allowed` if no way is refused, and only `Refused` if none is
+    /// allowed.
     pub fn forecast(
         &self,
         used: &Used,
@@ -108,6 +112,10 @@ impl Instance {
     }
 
     /// Checks the requests of one recorded change against the lists, with the values in `fields`.
+    ///
+    /// A request fails if no listed rule could allow it. That refuses the change only if the
+    /// request is certain to belong to this kind of change, or if all writes fail. A host that is
+    /// no longer granted makes the whole record useless.
     fn replay(&self, change: &RecordedChange, fields: &ObjectFields) -> Forecast {
         let mut missing = BTreeSet::new();
         let mut is_refused = false;

@@ -87,6 +87,9 @@ impl Used {
     }
 
     /// Notes the rule that has made a request count as a read, if it needed one.
+    ///
+    /// A rule is only added if those noted so far would not have let the request pass, so that the
+    /// set stays small.
     pub(crate) fn add_read(&mut self, grants: &Grants, request: &HttpRequest<'_>) {
         if grants.reads.is_subset(&self.reads) {
             return;
@@ -190,6 +193,10 @@ impl Instance {
     }
 
     /// The narrowest grants for the hosts that were used.
+    ///
+    /// A grant is replaced with the hosts that were used, each with the grant's terms. It stays as
+    /// it is written if it names a setting, if it has too many hosts, or if one of them is as wide
+    /// as the grant.
     fn hosts(&self, used: &Used) -> BTreeSet<Host> {
         let mut by_grant = BTreeMap::<Host, Vec<&Host>>::new();
         let mut listed = BTreeSet::new();

@@ -129,6 +129,9 @@ impl ObjectNames {
         }
     }
 
+    /// Files one value by what its attribute suggests: a scope, the last part of an ID, a folder, a
+    /// key in a tree, or a name of fixed length. Values beyond the limits are dropped, which only
+    /// makes proposals more literal.
     fn learn_text(&mut self, text: &str, attribute: &str) {
         let name = text.trim_matches('/');
         if name.len() > MAX_LENGTH || self.objects.len() + self.scopes.len() >= MAX_NAMES {
@@ -184,6 +187,11 @@ impl ObjectNames {
 
     /// Replaces the names and IDs in the path of a rule with wildcards, and adds the parents that
     /// the path reveals to `parents`. An action of AWS is unchanged.
+    ///
+    /// A name is a value by which an object is known, and a scope is one such as an account or a
+    /// namespace, which stays as it is. A segment that looks like a name also stays if its position
+    /// suggests a collection. In doubt a segment must stay, because a wildcard allows more.
+    /// `parents` is read too, so the result can depend on earlier calls.
     pub(super) fn generalise(&self, rule: &str, parents: &mut Parents) -> Generalised {
         let Some(text) = RuleText::parse(rule) else {
             return Generalised {

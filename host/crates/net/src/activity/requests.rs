@@ -143,6 +143,9 @@ impl RequestLog {
     }
 
     /// The types whose deletion a write may be a part of.
+    ///
+    /// If other kinds of change may have sent the request too, it only counts as a deletion if its
+    /// rule has the word "delete".
     fn deleted_by(&mut self, path: &str, rule: &str) -> BTreeSet<String> {
         let (deletions, others): (Vec<_>, Vec<_>) = self
             .senders(path)
@@ -196,6 +199,10 @@ impl RequestLog {
     }
 
     /// Adds a request to the running changes whose values account for most of its path.
+    ///
+    /// `calls` is the number of all running calls, including reads. The request is `certain` to
+    /// belong to a kind of change only if the best matches are all of that kind, and it is a write
+    /// or nothing but changes is running.
     fn add_to_changes(&mut self, host: &Host, rule: &str, writes: bool, calls: usize) {
         let has_other_calls = calls > self.running.len();
         let mut senders: Vec<_> = self
@@ -223,6 +230,10 @@ impl RequestLog {
     }
 
     /// What is stored of this run, with wildcards for names, IDs and secrets.
+    ///
+    /// The first pass over the requests only collects `parents`, so that a collection is recognised
+    /// whichever request has revealed it. Requests that become equal are joined, and keep the start
+    /// that their names share. Leaving a request out sets `incomplete`.
     pub(super) fn seen(&self, grants: &Grants, masker: &Masker) -> Seen {
         let is_public = |text: &str| masker.mask(text) == text;
         let public_host = |host: &Host| match is_public(host.name()) {

@@ -63,6 +63,10 @@ impl SharedNames {
 
     /// The rules with the shared names in place of the first wildcard, or `None` if there are no
     /// such names.
+    ///
+    /// `start` is what the recorded names at that wildcard have in common. A key in a tree keeps a
+    /// wildcard below those folders, with a second rule if the request was for the folder itself.
+    /// Any other name is filled in only if further names come below it.
     fn narrow(&self, sent: &Sent) -> Option<Vec<ReadRule>> {
         let rule = sent.rule.to_string();
         let text = RuleText::parse(&rule)?;

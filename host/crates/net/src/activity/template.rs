@@ -104,6 +104,10 @@ impl ObjectFields {
 
     /// The template for a rule, and how many segments these fields account for. A name that is only
     /// in `varying`, such as one that the service has chosen, becomes a wildcard.
+    ///
+    /// Each run of segments that equals a field's value becomes `{field}`, with `%` after the field
+    /// if slashes were encoded. A single segment stays literal if it is part of the API's prefix or
+    /// is repeated by the next one, as the collection in `/teams/teams` is.
     pub(super) fn template(&self, rule: &str, varying: &Self) -> (String, usize) {
         let Some(text) = RuleText::parse(rule) else {
             return (rule.to_owned(), 0);

@@ -73,6 +73,11 @@ fn keys_in_variables(config: &Config) -> Result<Option<AwsSource>, String> {
 
 /// The source of a profile's keys. `chain` names the profiles that lead to this profile through
 /// `source_profile`.
+///
+/// The arms of the match are in the Go SDK's order of precedence, and another order would log in as
+/// somebody else. `chain` is empty for the selected profile. Its `role_arn`, like that of any
+/// other, is assumed on top of the source, except with a web identity, which already includes the
+/// role.
 fn of_profile(config: &Config, profile: &Profile, chain: &[&str]) -> Result<AwsSource, String> {
     let all = &profile.all;
     let name = profile.name.as_str();

@@ -335,6 +335,9 @@ fn role_of(config: &Config, profile: &Profile, depth: usize) -> Result<AwsSource
 }
 
 /// The profile's own credentials, as opposed to those from a source profile.
+///
+/// Returns `None` if it has none. The order is the CLI's, in which keys in the credentials file
+/// come before a `credential_process`, and keys in the config file after it.
 fn own_credentials(config: &Config, profile: &Profile) -> Result<Option<AwsSource>, String> {
     let all = &profile.all;
     let name = profile.name.clone();

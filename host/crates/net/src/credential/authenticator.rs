@@ -58,6 +58,11 @@ impl Authenticator {
     }
 
     /// Returns a valid credential. `refused` is one that the server has answered with 401.
+    ///
+    /// The lock is held during a login, so concurrent requests wait for it and share its outcome.
+    /// `lap` keeps the time spent on an outage from counting against the provider's time limit.
+    /// During the cooldown, the result may be the refused credential again, so a caller compares
+    /// them before it retries.
     pub(crate) async fn current(
         &self,
         refused: Option<&ResolvedCredential>,
@@ -149,6 +154,10 @@ impl CredentialOrigin {
 
 impl LoginState {
     /// The outcome that a request gets without a new login, or `None` if it has to log in.
+    ///
+    /// After a failed login, its error or the still valid credential is reused until the cooldown
+    /// ends, unless there is an outage that no request has waited for yet. After a renewal that a
+    /// 401 has caused, a further 401 during the cooldown gets the same credential back.
     fn reusable(
         &self,
         refused: Option<&ResolvedCredential>,
@@ -181,6 +190,9 @@ impl LoginState {
     }
 
     /// How long requests wait for this outage in all. `None` if they wait no longer.
+    ///
+    /// There is no wait if the login was rejected, or while the earlier credential is still valid.
+    /// Otherwise the first call starts the clock, even if the limit is zero.
     fn wait_limit(&mut self, error: &Error, limits: &Limits) -> Option<Duration> {
         let outage = error.outage()?;
         if self.still_valid().is_some() {

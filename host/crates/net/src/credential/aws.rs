@@ -24,6 +24,11 @@ const RENEWAL_MARGIN: Duration = Duration::from_secs(240);
 const EXPIRY_MARGIN: Duration = Duration::from_secs(15);
 
 /// Fetches keys, and makes `resolved` sign requests with them.
+///
+/// Keys that expire get two times. `expire` schedules the renewal, a little more than
+/// `RENEWAL_MARGIN` before their end. It also sets `valid_until`, which is then overwritten with a
+/// later time, up to which the old keys are still sent if the renewal fails. So `EXPIRY_MARGIN`
+/// must stay below `RENEWAL_MARGIN`, and the assignment must come after `expire`.
 pub(super) async fn add_to(
     login: &AwsLogin,
     resolved: &mut ResolvedCredential,
@@ -44,6 +49,8 @@ pub(super) async fn add_to(
                 .with_outage(outage(&failure))
         })?;
 
+    // At most half of the remaining lifetime, so that short-lived keys are not due for renewal at
+    // once.
     let margin = |end: SystemTime| {
         RENEWAL_MARGIN.min(end.duration_since(SystemTime::now()).unwrap_or_default() / 2)
     };

@@ -52,6 +52,9 @@ impl Stopwatch {
     }
 
     /// Awaits a future for at most `limit`, not counting the time in which the stopwatch runs.
+    ///
+    /// Returns `None` if the time runs out. The stopwatch may have run while the timer did, so each
+    /// expiry recomputes what is left and waits again.
     pub(crate) async fn timeout<T>(
         &self,
         limit: Duration,

@@ -266,6 +266,11 @@ pub(super) fn check_tcp(egress: &Egress, name: &str, port: u16) -> Result<Checke
 
 /// Applies all rules to a request, and notes which of `grants` it has needed. `route_to` finds the
 /// route to a host, and fails if the host is not granted.
+///
+/// Nothing is noted as used until every check has passed. A request is only recorded for the
+/// proposed lists if `grants` is the very object that `egress.configured()` returns. That leaves
+/// out logins and pravo's own requests for tokens, so other requests must not be checked against a
+/// copy.
 fn check_within(
     egress: &Egress,
     grants: &Grants,

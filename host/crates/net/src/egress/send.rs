@@ -244,6 +244,10 @@ impl<'a> Sender<'a> {
     }
 
     /// Sends a request, and repeats it for as long as [`Sender::await_retry`] allows.
+    ///
+    /// Each attempt has its own share of the memory budget, which is given back unless its response
+    /// is returned. The effect of every attempt is noted, because one that is repeated may have
+    /// changed something too.
     async fn send_with_retries(
         &self,
         request: &CheckedRequest,
@@ -297,6 +301,10 @@ impl<'a> Sender<'a> {
     }
 
     /// Waits for the next attempt. Returns `false` if there will be none.
+    ///
+    /// `start` is when the request began, before its first attempt. Rate limits do not use up
+    /// attempts: they are retried until the call's time runs out, or the host has taken no request
+    /// for the limit `request-time`. The throttle learns of the outcome even if there is no retry.
     async fn await_retry(
         &self,
         request: &CheckedRequest,

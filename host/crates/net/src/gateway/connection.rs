@@ -91,6 +91,10 @@ impl Gateway {
     }
 
     /// Waits for the client's first bytes, and leaves them in the buffer.
+    ///
+    /// Returns `None` if the connection is to be closed, because the client has sent nothing. Any
+    /// refusal has been noted by then. An unused connection to a host that is granted for HTTP is
+    /// none, unless the client seems to wait for a greeting.
     async fn peek_first_bytes<'c>(
         &self,
         client: &'c mut (impl AsyncBufRead + Unpin),

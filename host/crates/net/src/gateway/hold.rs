@@ -44,6 +44,11 @@ pub(super) struct Traffic {
 impl Traffic {
     /// How much longer to hold a refusal if the traffic stays as it is. `is_changing` is whether an
     /// apply call is running.
+    ///
+    /// Holding lets the calls that did not send the request end first. Zero means that the refusal
+    /// is answered now, because waiting would reveal no more about its sender. A request that is
+    /// still at its server shows that another call is at work. Without one, silence suggests that
+    /// the other calls are waiting too.
     fn patience(&self, is_changing: bool) -> Duration {
         let may_all_be_held = self.held.len() >= self.calls;
         if may_all_be_held && !is_changing {
@@ -84,6 +89,9 @@ impl Gate {
     }
 
     /// Like [`Gate::refuse`], but first waits for the other calls.
+    ///
+    /// Any change in the traffic restarts the patience, and `MAX_HOLD` bounds the total. The
+    /// refusal is noted when `_held` is dropped, so that also happens if this future is cancelled.
     pub(super) async fn hold_and_refuse(&self, message: String) {
         self.traffic
             .send_modify(|traffic| traffic.held.push(message.clone()));

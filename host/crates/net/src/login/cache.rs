@@ -124,6 +124,10 @@ impl<L: Login> Cache<L> {
     }
 
     /// Returns valid credentials. Waits for a login only if there are none.
+    ///
+    /// From `RENEWAL_MARGIN` before their end, credentials are renewed in the background and still
+    /// used. From `EXPIRY_MARGIN` on, requests wait. The running login stays in `pending` while it
+    /// is awaited, so that a cancelled request leaves it for the next one.
     async fn get(&self) -> Result<Arc<L::Credential>, LoginFailure> {
         let stopwatch = WAITING.try_with(Arc::clone).unwrap_or_default();
         let _lap = stopwatch.start();

@@ -31,6 +31,9 @@ pub(crate) struct Purged {
 }
 
 /// Removes `secret` wherever that is possible, and reports where it remains.
+///
+/// The tables are edited even if there are obstacles, so the caller must discard them in that case.
+/// Annotations are redacted before the final check, which reports only what is left.
 pub(crate) fn purge(write: &WriteTransaction, secret: &Secret) -> Result<Purged, StorageFailure> {
     let junctions = JunctionCache::default();
     let mut purged = Purged::default();
@@ -191,6 +194,9 @@ impl Purged {
         Ok(())
     }
 
+    /// Redacts the objects in every version of every record. A secret in an address or a name
+    /// cannot be redacted, and is an obstacle. A redacted version is stored with its own body, so
+    /// the current record is never touched.
     fn redact_history(
         &mut self,
         tables: &mut Tables<'_>,

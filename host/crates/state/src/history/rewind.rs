@@ -25,6 +25,10 @@ struct AddressHistory {
 
 /// Rewrites the tables to what they were after the transaction `at`. Returns the addresses whose
 /// records are in doubt, because a move has mixed two histories.
+///
+/// A history is filed under the record's present address, and a move adds it to whatever history
+/// that address had. The first move after `at` tells which address the record had then. Fails if
+/// `at` is before the start of the history, or a version that is needed is lost.
 pub(crate) fn rewind(
     write: &WriteTransaction,
     at: u64,
@@ -152,6 +156,9 @@ impl AddressHistory {
     /// Drops removals that belong to another record. A record exists when it moves, so a removal
     /// just before a move is of the record that used to have the new address. Returns whether the
     /// version at `at` may belong to that other record too.
+    ///
+    /// `exists_now` is whether the address has a current record. A removal stays if another version
+    /// follows it before the move.
     fn drop_foreign_removal(&mut self, at: u64, exists_now: bool) -> bool {
         let mut is_mixed = false;
         for moved in self.moves.keys() {

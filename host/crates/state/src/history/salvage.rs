@@ -29,6 +29,10 @@ pub(crate) fn is_lost(record: &Record) -> bool {
 
 /// Builds tables with a history from the `current` tables and the `commits` after the last gap.
 /// Also returns the transaction after which that history is available.
+///
+/// A start of 0 means that the history is complete. A record that the commits change without
+/// creating it gets a placeholder as its version at the start, so that a reader reports it as lost
+/// and not as absent.
 pub(crate) fn salvage(
     current: &TableImage,
     commits: Vec<Commit>,
@@ -91,6 +95,10 @@ pub(crate) fn salvage(
 }
 
 /// The addresses that may have had an object before their first change.
+///
+/// Only the first change to each address counts. It shows that there was no object if the same
+/// transaction has opened an intent to create one, unless the record may be replacing another. Data
+/// sources count as new, and the destination of a move takes its past from the source.
 fn changed_from_unknown(commits: &[Commit]) -> BTreeSet<Address> {
     let mut seen = BTreeSet::new();
     let mut unknown = BTreeSet::new();

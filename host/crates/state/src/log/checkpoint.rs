@@ -13,6 +13,11 @@ use crate::remote::StoredObject;
 impl LogSession {
     /// Records the length of the log in the manifest, so that missing entries at the end are
     /// detected. Optionally writes a new snapshot.
+    ///
+    /// A snapshot holds the current tables, and a segment repeats a run of entries. Both are stored
+    /// before the manifest names them, and the objects that they replace are deleted only after
+    /// that, so a kill leaves at most unlisted objects. This also clears the mark of an unfinished
+    /// move or restore.
     pub(super) fn checkpoint(&mut self, with_snapshot: bool) -> Result<(), StateError> {
         let mut written = Vec::new();
         let mut obsolete = if with_snapshot {
@@ -56,6 +61,10 @@ impl LogSession {
 
     /// Updates the manifest, and then deletes the objects in `written` and `earlier` that it does
     /// not list.
+    ///
+    /// `written` are the objects that this run has just stored, and `earlier` those that they may
+    /// replace. If another run has taken over, only the unlisted ones in `written` are deleted.
+    /// After any other failure, nothing is.
     pub(super) fn publish(
         &mut self,
         written: Vec<String>,

@@ -67,6 +67,8 @@ impl LeaseStore {
         self.status_of(self.client.get(LEASE)?.as_ref())
     }
 
+    /// Interprets the lease object. Returns `None` if there is none, or if its holder has released
+    /// it. Expiry goes by the term that the holder has stored, not by this run's setting.
     fn status_of(&self, object: Option<&StoredObject>) -> Result<Option<LockStatus>, StateError> {
         let Some(object) = object else {
             return Ok(None);
@@ -107,6 +109,10 @@ impl LeaseStore {
     }
 
     /// Takes the lease. Also returns the previous holder if its lease had expired.
+    ///
+    /// The term is counted from before the write was sent, so that this run never believes in its
+    /// lease for longer than others do. The probe for ignored conditions comes after
+    /// `Lease::start`, so that a failure drops the lease and thereby releases it.
     pub(super) fn take(
         self: &Arc<Self>,
         holder: &Holder,
@@ -214,6 +220,9 @@ impl LeaseStore {
     }
 
     /// Revokes the lease of the current holder.
+    ///
+    /// Returns that holder, or `None` if nobody holds the lease. Fails if another run has taken the
+    /// lease in the meantime.
     pub(crate) fn revoke(&self) -> Result<Option<Holder>, StateError> {
         let Some(found) = self.client.get(LEASE)? else {
             return Ok(None);
@@ -232,6 +241,9 @@ impl LeaseStore {
     }
 
     /// Rewrites a run's lease. Returns `None` if that run no longer holds it.
+    ///
+    /// With a `holder` this is a renewal, and with `None` a release. `version` is the last one that
+    /// the caller knows, and the result is the new one.
     fn rewrite(
         &self,
         run: &str,

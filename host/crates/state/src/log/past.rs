@@ -41,6 +41,9 @@ impl Log {
 
     /// Replays the log up to the end of a transaction. `None` if entries are missing, or if the log
     /// begins later because the state was moved, restored or pruned.
+    ///
+    /// Commits outside of a transaction have the ID 0, so they are applied up to the first commit
+    /// of a later transaction.
     pub(crate) fn replay_until(&self, transaction: u64) -> Result<Option<View>, StateError> {
         let replica = Replica::empty(self)?;
         let mut junctions = JunctionCache::default();
@@ -73,6 +76,11 @@ impl Log {
 
     /// Applies all entries up to `end` to the empty `replica`. If some are missing, the history is
     /// rebuilt from `current` and the commits after the last gap.
+    ///
+    /// A gap is a run of missing entries. Commits after one cannot be applied to the tables, so
+    /// they are collected for `salvage`, and a later gap discards them. The first entry of the log
+    /// and the first after a gap have no predecessor to check, so their tip comes from the hash
+    /// that they claim to follow.
     fn replay(
         &self,
         replica: &Replica,

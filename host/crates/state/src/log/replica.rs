@@ -39,6 +39,9 @@ pub(super) struct Replica {
 
 impl Replica {
     /// Reads the log, continuing from an earlier replica if that is still valid.
+    ///
+    /// A replica holds the tables of a log in memory. The earlier one is valid unless the log was
+    /// recreated, rekeyed or pruned, and then only the entries after its tip are read.
     pub(super) fn load(log: &Log, earlier: Option<Self>) -> Result<Self, StateError> {
         let manifest = Manifest::read(log)?;
         let is_same_log = |Self { manifest: old, .. }: &Self| {
@@ -126,6 +129,10 @@ impl Replica {
 
     /// Applies the entries after the tip. If the store has lost an entry, the cache is kept,
     /// because it may have the only copy.
+    ///
+    /// All entries are applied in one transaction, but the tip moves with each, so the replica must
+    /// be dropped after an error. A missing entry is an error, except in a partial log, which ends
+    /// there or continues from the cache.
     fn read_entries(&mut self, log: &Log) -> Result<(), StateError> {
         // The end of a partial log may not be the store's, so it is read only once.
         if log.is_partial && self.expected > 0 {
@@ -170,6 +177,9 @@ impl Replica {
     }
 
     /// Decodes the entry that follows `tip`.
+    ///
+    /// The first entry of a log must have an image of all tables, because there is nothing before
+    /// it to apply changes to.
     pub(super) fn commit_after(
         &self,
         log: &Log,

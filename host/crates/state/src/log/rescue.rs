@@ -43,6 +43,10 @@ impl Log {
     }
 
     /// What a partial log has left out when it was last read.
+    ///
+    /// A partial log ends before its first unreadable entry. Returns `None` if it is complete or
+    /// has not been read. The entries after the gap are decoded without checking their chain, and
+    /// only to name addresses.
     pub(crate) fn gap(&self) -> Result<Option<Gap>, StateError> {
         let known = locked(&self.known);
         let Some(replica) = known
@@ -121,6 +125,9 @@ impl Log {
 
 impl Replica {
     /// The plaintext of entries. The cache stands in for those that the store has lost.
+    ///
+    /// There is one element for each name, in order. It is `None` if neither the store nor the
+    /// cache has an intact copy.
     pub(super) fn fetch_readable(
         &self,
         log: &Log,
@@ -151,6 +158,10 @@ impl Replica {
     /// commits. A store that has gone back in time does not know that it lacks those entries. Runs
     /// that have only taken the lock since then have reused the entries' numbers, but changed
     /// nothing.
+    ///
+    /// The caller has to apply the commits to the tables. The entries that lead to them are noted
+    /// in `log.rescued`, so that a later walk through the history sees them in place of the
+    /// store's.
     pub(super) fn continue_from_cache(&mut self, log: &Log) -> Result<Vec<Commit>, StateError> {
         let former = self.cache.former_entries();
         let is_complete = self.tip.number >= self.expected;
@@ -198,9 +209,16 @@ impl Replica {
 
     /// The tips at which the tables are as they are now: the current tip, and the tips before the
     /// empty entries that the log ends with.
+    ///
+    /// A tip is the number and the hash of the last entry of a log, and an empty entry is one with
+    /// which a run has only claimed the log. The tips are returned newest first. The walk back
+    /// stops at the first entry that has a change, cannot be read, or is not part of this chain.
     fn equal_tips(&self, log: &Log) -> Result<Vec<LogTip>, StateError> {
         let mut tip = self.tip;
         let mut tips = vec![tip];
+        // `pop` gives the result for the one name, which is `None` if the entry is unreadable. An
+        // entry starts with its predecessor's hash, from which `before` rebuilds the previous tip.
+        // Appending the entry to that must give `tip` again, or the entry is from another history.
         while tip.number > self.manifest.first
             && let Some(Some(entry)) = self.fetch_readable(log, &[entry_name(tip.number)])?.pop()
             && let before = LogTip::before(tip.number, &entry)

@@ -24,6 +24,9 @@ const MAX_FIRST: u64 = 900_000_000_000;
 impl LogSession {
     /// Replaces the state and all history in the log. Returns the entries that were left untouched
     /// because they do not have this log's seal.
+    ///
+    /// `is_pruning` is set first and cleared last, so that an interrupted run is noticed and can be
+    /// repeated. The manifest must name the new first entry before any earlier entry is erased.
     pub(crate) fn rewrite(&mut self, image: TableImage) -> Result<Vec<String>, StateError> {
         self.update_manifest(|manifest| manifest.is_pruning = true)?;
         self.append(Commit {
@@ -103,6 +106,9 @@ impl LogSession {
 }
 
 /// Processes several entries concurrently, and collects the results.
+///
+/// `work` gets the name of an entry, and results of `None` are left out. The entries are processed
+/// in windows, and an error ends the work after its window.
 pub(super) fn in_parallel<T: Send>(
     numbers: Range<u64>,
     work: impl Fn(String) -> Result<Option<T>, StateError> + Sync,

@@ -51,6 +51,10 @@ impl Segment {
 impl LogSession {
     /// Writes any new segments that are needed, and returns all segments that the manifest should
     /// list.
+    ///
+    /// A segment is a copy of consecutive entries in one object. The name of each one that is
+    /// stored is added to `written`, even if a later step fails, so that the caller can delete it.
+    /// A log in a local file gets no new segments.
     pub(super) fn write_segments(
         &self,
         written: &mut Vec<String>,
@@ -118,6 +122,9 @@ impl LogSession {
 
     /// Fails if the new `segments` lack an entry of an unusable segment. An archived segment can be
     /// restored, so it must stay if it has the only copy of an entry.
+    ///
+    /// The new segments do not overlap each other, so their overlaps with an old one add up to the
+    /// number of its entries that they have. It has `last - first + 1` entries.
     fn check_replaced(&self, segments: &[Segment]) -> Result<(), StateError> {
         for old in &self.replica.manifest.segments {
             let overlap = |new: &Segment| {

@@ -58,6 +58,10 @@ pub(crate) struct LogSession {
 impl LogSession {
     /// Takes the lock and, if the state exists, claims the log. From then on, an earlier writer
     /// cannot append to it.
+    ///
+    /// A claim is an entry of this run at the log's next number, which makes the earlier writer's
+    /// next write conflict. The log is read again after the lock has been taken, and saved results
+    /// are recorded only after the claim.
     pub(crate) fn lock(log: &Arc<Log>, command: &str) -> Result<Self, StateError> {
         // An unreadable state is rejected before anything is written, even a lease.
         log.current(&mut locked(&log.known))?;
@@ -105,6 +109,10 @@ impl LogSession {
 
     /// Claims the log by appending an entry. That entry also closes the intents for which a killed
     /// run on this machine never called a provider.
+    ///
+    /// An intent is the note that a provider is about to be called, and a run's call notes say for
+    /// which intents that happened. The notes are removed only once the entry is stored, because
+    /// without them every intent counts as called.
     fn claim(&mut self) -> Result<(), StateError> {
         let view = self
             .replica
@@ -174,6 +182,10 @@ impl LogSession {
 
     /// Appends a commit. It is applied locally first, so the log never gets an entry that readers
     /// would fail on.
+    ///
+    /// The local transaction is committed only after the store has accepted the entry, so a failure
+    /// leaves the tables and the tip as they were. The same commit can then be appended again, and
+    /// is sent with the same bytes.
     pub(super) fn append(&mut self, commit: Commit) -> Result<(), StateError> {
         if self.replica.manifest.version.is_none() {
             self.create_manifest()?;
@@ -229,6 +241,10 @@ impl LogSession {
     ///
     /// While the lease holds, it is enough that the previous entry is still there. Unlike the
     /// manifest, that entry also reveals a store that has lost only the latest writes.
+    ///
+    /// Otherwise the manifest decides, as it does for a session's first entry. An entry that
+    /// another run has already continued from is accepted, because it has become part of the log. A
+    /// log in a file has no lease, and needs none of these checks.
     fn store_entry(&self, entry: &[u8], sealed: &[u8]) -> Result<(), StateError> {
         let log = &self.log;
         let tip = self.replica.tip.after(entry);

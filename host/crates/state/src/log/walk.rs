@@ -53,6 +53,9 @@ impl<'a> EntryWalk<'a> {
     }
 
     /// Reads the next entries from one source, and advances `next`. The result may be empty.
+    ///
+    /// If a segment is unusable, `next` stays, but the segment is not tried again, so the following
+    /// call fetches the entries one by one. A partial log asks the store before the cache.
     fn read_some(&mut self) -> Result<Vec<(u64, Vec<u8>)>, StateError> {
         let log = self.log;
         let replica = self.replica;

@@ -88,6 +88,9 @@ impl LogSink {
     }
 
     /// Appends a commit, and waits beyond the usual timeout if the store is unavailable.
+    ///
+    /// The patience applies to all clones of the client, so it has to be taken back whatever the
+    /// outcome.
     fn append_patiently(&mut self, commit: &Commit) -> Result<(), StateError> {
         let client = self.session.log.client.clone();
         let outage = &self.outage;
@@ -157,6 +160,9 @@ impl CommitSink for LogSink {
         Ok(())
     }
 
+    /// Repeats the failed commit unchanged, then appends what the journal has saved, and then
+    /// `last`, which ends the transaction. Returns `false` without trying if the failure was not
+    /// one of the system, such as a takeover, or if no result of a provider is at stake.
     fn finish_after_failure(&mut self, mut last: Commit) -> bool {
         let journal = self.outage.journal.clone();
         let Some((failed, (rest, results))) = self.failed.take().zip(journal.unrecorded()) else {

@@ -137,6 +137,9 @@ impl StoreClient {
         })
     }
 
+    /// One attempt of `put`. After a rejection, the object is read to tell three cases apart: it
+    /// has these bytes, so an earlier attempt has succeeded; it still has the expected version, so
+    /// the attempt may be repeated; or somebody else has written it.
     async fn put_once(
         &self,
         name: &str,
@@ -241,6 +244,10 @@ impl<Store: ?Sized> StoreClient<Store> {
 
     /// Calls `attempt` until it succeeds, fails permanently, or the time is up. `request` and
     /// `name` describe it in the debug log.
+    ///
+    /// The timeout only keeps further attempts from starting, so the total can be longer. A store
+    /// that has never answered gets only a few attempts. While a transaction is being written, its
+    /// `Patience` can extend both limits, and also waits for expired keys to be renewed.
     pub(super) async fn retry<T, F: Future<Output = Result<T, StoreFault>>>(
         &self,
         request: &str,

@@ -46,6 +46,9 @@ impl FileObjects {
         *locked(&self.handles) = Handles::default();
     }
 
+    /// Calls `read` with the table of objects, through the writer's handle if there is one. A
+    /// missing file gives the default value, like an empty store. A file without that table is an
+    /// unencrypted state, which is an error.
     fn read<T: Default>(
         &self,
         read: impl FnOnce(ReadOnlyTable<&'static str, &'static [u8]>) -> Result<T, StorageFailure>,

@@ -108,6 +108,9 @@ impl Postgres {
     }
 
     /// Runs a statement whose first two parameters are the state and `name`.
+    ///
+    /// The parameters in `more` start at `$3`. If there is no table and none is to be created, the
+    /// result has no rows. Any error drops the connection, so the next attempt opens a new one.
     async fn query(
         &self,
         statement: impl Fn(&Table) -> String,

@@ -141,6 +141,9 @@ impl State {
     }
 
     /// The state after an earlier transaction.
+    ///
+    /// A log is replayed up to `at` if it still has those entries, which gives all tables as they
+    /// were. Otherwise the current tables are rewound, which only takes back what has a history.
     fn image_at(&self, view: &View, at: u64) -> Result<TableImage, StateError> {
         // This also drops cached entries that do not lead to the current state.
         let current = view.image()?;

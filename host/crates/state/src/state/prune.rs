@@ -124,6 +124,9 @@ impl State {
 
     /// Prunes a copy of the tables in memory. Returns the new tables, unless there is nothing to
     /// do, and a summary.
+    ///
+    /// An interrupted prune of a log counts as something to do, so that repeating it erases the
+    /// remaining entries. The store is not written here, so a dry run uses this too.
     fn prepare_prune(
         &self,
         view: &View,

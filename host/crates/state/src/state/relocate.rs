@@ -31,6 +31,9 @@ impl State {
     /// Moves the state and its history to `target`, and leaves this copy frozen. It also finishes
     /// an interrupted move.
     ///
+    /// The order keeps the two copies from both being usable: the target is marked as a
+    /// destination, then the source is frozen, and only then does the target get the tables.
+    ///
     /// # Errors
     /// Fails if the target contains a different state, or either state cannot be written.
     pub async fn move_to(&self, target: &State) -> Result<(), StateError> {
@@ -85,6 +88,10 @@ impl State {
     }
 
     /// Finds out how far a move to `target` has got. Fails if the move is not possible.
+    ///
+    /// States with the same fingerprint key are copies of one state. `NotBegun` means that the
+    /// source is still usable, `Frozen` that it is frozen for this target but has not arrived, and
+    /// `Done` that the target has all of its transactions.
     fn progress(&self, target: &State) -> Result<Progress, StateError> {
         let source_view = self.view_even_if_frozen()?;
         let Some(last) = source_view.last_transaction()? else {

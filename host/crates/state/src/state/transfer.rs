@@ -41,6 +41,11 @@ impl State {
     }
 
     /// Like [`Self::transfer`], but only for the records that `is_selected` accepts.
+    ///
+    /// There are four commits, whose order must not change. The target notes that it expects the
+    /// transfer's ID, the source is frozen with that ID, the target adds the records and marks the
+    /// ID as taken, and the source removes them and is unfrozen. So two usable states never have
+    /// the same record, and a repeated call resumes from those marks.
     #[doc(hidden)]
     pub async fn transfer_selected(
         &self,

@@ -43,6 +43,10 @@ pub fn check_other_projects(id: &ObjectId, live: &Json, api: &Api) -> Result<()>
 }
 
 /// Adds to `losses` the objects that are deleted with the namespace `name`.
+///
+/// This project's own objects and the cluster's bookkeeping are `covered`, which keeps them and
+/// their dependents out of the main warning. Any other PersistentVolumeClaim is listed even if it
+/// is such a dependent, because it holds data.
 pub fn add_namespace_losses(name: &str, losses: &mut DeletionLosses, api: &Api) {
     let inventories = [api.inventory(&InventoryScope::Namespace(name.to_owned()))];
     let [inventory] = &inventories;

@@ -144,6 +144,10 @@ impl DeletionLosses {
     }
 
     /// Adds objects that are certain to be deleted.
+    ///
+    /// An object with a mark that is not this project's gets a suffix in `items`, so that the host
+    /// does not match its ID with a record. The key starts with `false` for a
+    /// PersistentVolumeClaim, which sorts those first.
     pub fn add<'e>(&mut self, entries: impl Iterator<Item = &'e InventoryEntry>, api: &Api) {
         let entries = entries.inspect(|entry| {
             // Deleting a stale record of such an object would leave it alone, so it must match

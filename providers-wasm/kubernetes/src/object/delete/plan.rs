@@ -99,6 +99,9 @@ fn is_lost(id: &ObjectId, context: &Context) -> bool {
 /// Warns about what each replacement among `plans` loses: Pods, replicas, and fields that others
 /// have set. For a plain deletion that goes without saying, and [`plan`] cannot tell the two apart.
 /// The plan for the new object can, because it has the claim on the old object.
+///
+/// The claim is the record's private data, and its ID is empty for a plain create. A namesake is a
+/// new object with the old one's kind and name, for which the old fields and replicas still matter.
 pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
     for (plan, context) in plans
         .iter_mut()

@@ -55,6 +55,9 @@ pub fn refresh(refreshed: &Object, earlier_uid: Option<&str>, context: &Context)
 
 /// Whether the namespace of a Job that has deleted itself is gone or was recreated. Without
 /// evidence for that, returns `false` and stores the present UIDs in place of any missing ones.
+///
+/// The home holds the UIDs from when the Job ran. The namespace's UID decides if it is known both
+/// then and now, and only otherwise does the cluster's.
 pub fn is_lost(job: &Object, context: &Context) -> Result<bool> {
     let api = context.configuration;
     let Some(name) = job.parsed_id().and_then(|id| id.namespace) else {

@@ -50,6 +50,10 @@ fn job_uid(event: &Json) -> Option<&str> {
 
 /// Completes the record of an interrupted create whose object does not exist. Returns whether it
 /// was a Job that has succeeded, and so must not run again.
+///
+/// `earlier_jobs` has the UIDs that the name had before the create, so an Event with any other UID
+/// is about this Job. If the plan has not noted them, nothing can be concluded. An empty set is a
+/// valid note.
 pub fn recover(object: &mut Object, target: &ObjectTarget, context: &Context) -> Result<bool> {
     let Some(earlier) = OwnershipClaim::load(context).earlier_jobs else {
         return Ok(false);

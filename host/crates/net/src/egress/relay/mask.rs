@@ -53,6 +53,11 @@ impl Masker {
     }
 
     /// Takes the next chunk. Returns what can be passed on, and whether anything has been masked.
+    ///
+    /// The unfinished last line is held back, up to the length of the longest secret, because a
+    /// secret may continue in the next chunk. That amount must not depend on whether the line
+    /// resembles a secret, or the program could guess a secret byte by byte. `overlap` only adds to
+    /// it for a secret with a line break.
     fn advance(&mut self, chunk: Bytes) -> (Bytes, bool) {
         let window = if self.held.is_empty() {
             chunk
@@ -175,6 +180,9 @@ impl GzipScanner {
 }
 
 impl Filter for GzipScanner {
+    /// Searches the decoded form of `chunk`, and returns the compressed chunks that can no longer
+    /// be part of a secret. Everything is released if the body is not gzip after all, or too much
+    /// is being held.
     fn push(&mut self, chunk: Bytes) -> Result<Bytes, Error> {
         if !self.is_opaque {
             let written = self.decoder.write_all(&chunk);

@@ -311,6 +311,9 @@ impl Relay<'_> {
     }
 
     /// Sends the request, and once more if the server rejects a credential that can be renewed.
+    ///
+    /// A streamed body cannot be sent twice, so its 401 is passed on. The credential is renewed
+    /// even then, for the program's own retry.
     async fn send_with_renewal(
         &self,
         request: &CheckedRequest,
@@ -352,6 +355,9 @@ impl Relay<'_> {
     }
 
     /// Sends the request once, as soon as the host's throttle allows, and logs the outcome.
+    ///
+    /// A turn is a place among the host's concurrent requests. It is given up when the response
+    /// begins or after `MAX_TURN`, whichever comes first. That timeout does not cancel the request.
     async fn attempt(
         &self,
         request: &CheckedRequest,

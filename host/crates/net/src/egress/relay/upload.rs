@@ -104,6 +104,11 @@ impl Upload {
     }
 
     /// Reads until the body ends or turns out to be larger than `most`.
+    ///
+    /// Nothing is read if the announced length exceeds `most`, so the caller checks `whole`
+    /// afterwards. Memory for the whole body, or `most` if its length is unknown, is taken from
+    /// `pool` at once, so that no request waits for a pool of which it holds a part. What is not
+    /// needed is given back.
     async fn read(&mut self, most: u32, pool: &Arc<Semaphore>) -> Result<(), Error> {
         let expected = match self.length {
             Some(length) => u32::try_from(length).ok().filter(|length| *length <= most),

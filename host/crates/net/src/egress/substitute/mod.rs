@@ -179,6 +179,9 @@ impl Placeholders {
     }
 
     /// Like [`Placeholders::add`], but `placeholder` makes a new placeholder from its number.
+    ///
+    /// A full table drops its oldest token, but never a configured secret. Numbers are not reused,
+    /// so the placeholder of a dropped token cannot stand for another secret.
     fn add_as(
         &self,
         input: &SecretInput,

@@ -93,6 +93,11 @@ pub(super) fn way_out(input: &SecretInput) -> String {
 }
 
 /// The places with which the request would pass, if there are any.
+///
+/// A place says in which header or field, and in which login request, a secret may be sent. A
+/// misplaced secret moves to where it was found, and keeps only the header for its tokens. Returns
+/// `None` if a placeholder is somewhere that no grant can name, or the result would be unchanged or
+/// invalid.
 fn places_needed(search: &PlaceholderSearch<'_>) -> Option<SecretPlaces> {
     let mut places = search.places.clone();
     let request = search.request;

@@ -218,6 +218,10 @@ impl PlaceholderSearch<'_> {
     }
 
     /// Whether the grant allows a secret in this part of the request.
+    ///
+    /// A secret with a login may only go into that login's request. One without may go into any
+    /// request, except one for an OAuth token. A token is what such a login has returned, and a
+    /// user is the part of a secret before its colon.
     fn allows(&self, known: &KnownSecret, spot: &RequestPart) -> bool {
         let Some(place) = self.places.0.get(&known.input) else {
             return false;
@@ -340,6 +344,10 @@ impl PlaceholderSearch<'_> {
 
     /// Replaces the placeholders in the fields of a form or a JSON object. The body is parsed as
     /// its type says and encoded anew, so that the server sees the same fields as pravo.
+    ///
+    /// For any other body the result is `None`, and a placeholder in it is noted as misplaced.
+    /// `Some` does not mean that the request may be sent: the caller still has to check `misplaced`
+    /// and `foreign`.
     fn replace_fields(&mut self, body: &[u8], headers: &HeaderMap) -> Option<String> {
         const BODY: RequestPart = RequestPart::Elsewhere("the body");
         let is_small = body.len() <= MAX_LOGIN_BYTES;

@@ -202,6 +202,9 @@ impl Journal {
     }
 
     /// Replaces this run's part of the file with what the state lacks now. Other runs' parts stay.
+    ///
+    /// A run is recognised by the last element of `seen`, which is the ID and the start time of its
+    /// own transaction. The ID alone may have been reused after a restore.
     fn save(&self, entries: &mut JournalContents) -> io::Result<()> {
         let own = entries.unrecorded();
         let file = self.file();
@@ -232,6 +235,10 @@ fn is_disk_full(saved: &io::Result<()>) -> bool {
 
 impl JournalContents {
     /// The commits that the state lacks, or `None` if no result is at stake.
+    ///
+    /// They are in their original order: acknowledged commits if the state has lost them, then
+    /// pending ones, then changes that are in no commit yet. Intents in pending commits are turned
+    /// into their closing, because no call has followed them.
     fn unrecorded(&self) -> Option<SavedRun> {
         let commit = |changes| Commit {
             transaction: self.transaction,

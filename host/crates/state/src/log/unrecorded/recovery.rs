@@ -16,6 +16,10 @@ use crate::view::View;
 
 /// Records the saved results that the state is waiting for, in a separate transaction that `write`
 /// makes durable.
+///
+/// Nothing happens for a state that is frozen or has no transaction. `write` is not called if there
+/// is nothing to record. The files are rewritten only after it has succeeded, so a failure loses no
+/// result.
 pub(crate) fn recover(
     files: &[UnrecordedFile<'_>],
     view: &View,
@@ -116,6 +120,11 @@ fn for_earlier_state(run: &SavedRun, view: &View) -> Result<Vec<Change>, StateEr
 /// Handles a run after which other runs have written the state. Adds to `changes` the results that
 /// the state is still waiting for. Returns the results that the state can no longer take, and whose
 /// objects could be lost.
+///
+/// The state waits for a result if the run's own intent is still open, or if the record still shows
+/// the interruption and nothing newer. Any other result is overtaken. It is returned only if it has
+/// an object whose attributes differ from the current record's, and `None` means that there is no
+/// such result.
 fn after_other_runs(
     run: &SavedRun,
     view: &View,

@@ -74,6 +74,8 @@ fn start(login: AwsLogin, client: &LoginClient) -> (AwsSource, AwsCredentialProv
     )
 }
 
+/// Whether the login starts with keys from AWS's files, in the profile itself or in a source
+/// profile. Only such keys can be renewed during a run, by reading the files again.
 fn has_keys_from_file(AwsLogin { config, source }: &AwsLogin) -> bool {
     let AwsSource::Keys(keys) = source.origin() else {
         return false;

@@ -80,6 +80,10 @@ pub(super) struct TableSearch<'a> {
 impl TableSearch<'_> {
     /// Returns the table that holds the state, or that a new state should go into. Fails if the
     /// state may be in a table that this role would overlook.
+    ///
+    /// This role's own table is the one in the configured schema, or else the one on its search
+    /// path. Tables in other schemas count only if no schema is configured. `None` means that the
+    /// role has no table yet and no other holds the state.
     pub(super) async fn find(&self) -> Result<Option<Table>, StoreFault> {
         let is_own = |candidate: &Candidate| {
             self.schema.map_or(candidate.is_on_search_path, |schema| {

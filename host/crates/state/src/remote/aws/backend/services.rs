@@ -122,6 +122,10 @@ impl LockTable {
     }
 
     /// Takes the lock. If somebody else holds it, returns the description of their lock instead.
+    ///
+    /// `None` means that this run now holds the lock. A lock that was taken for the same state of
+    /// pravo may be replaced. A failed condition is not told apart from other errors, so the item
+    /// is read after each failed write.
     pub(super) async fn take(
         &self,
         bucket: &AmazonS3,
@@ -165,6 +169,8 @@ impl LockTable {
         self.call(bucket, "PutItem", query).await.map(drop)
     }
 
+    /// Deletes the lock if it is still that of `claim`. A failed request is an error only if that
+    /// lock is still there, since it may have been released or replaced already.
     pub(super) async fn release(
         &self,
         bucket: &AmazonS3,

@@ -56,6 +56,9 @@ impl Download {
 }
 
 impl S3 {
+    /// Downloads the state, or returns `None` if there is none. Terraform writes the digest in
+    /// DynamoDB after the state, so a mismatch is retried for a while before it is an error. The
+    /// version is remembered for the next write.
     pub(super) async fn read_state(&self) -> Result<Option<Vec<u8>>, StoreFault> {
         let stored = self.stored().await?;
         let begun = Instant::now();
@@ -99,6 +102,9 @@ impl S3 {
 
     /// Replaces the state and its digest. Returns `false`, and writes nothing, unless the state is
     /// still `previous`.
+    ///
+    /// An empty `previous` stands for a missing state too. The state is written before its digest,
+    /// and names the digest that it replaces, so that readers accept it in between.
     pub(super) async fn write_state(
         &self,
         previous: &[u8],

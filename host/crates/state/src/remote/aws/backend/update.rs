@@ -55,6 +55,10 @@ impl StateObjects {
 impl S3 {
     /// Takes the lock file. If somebody else holds it, returns the description of their lock
     /// instead.
+    ///
+    /// `None` means that this run now holds the lock. A lock that was taken for the same state of
+    /// pravo is replaced, on condition that it has not changed since it was read. Losing that race
+    /// is a transient failure, so the caller tries again.
     async fn take_lock_file(&self, claim: &LockClaim) -> Result<Option<Vec<u8>>, StoreFault> {
         let stored = self.stored().await?;
         let own = claim.description.as_bytes();

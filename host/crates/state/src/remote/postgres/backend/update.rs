@@ -88,6 +88,9 @@ fn connected(session: &mut Option<Session>) -> Result<&mut Session, StoreFault> 
 
 #[async_trait]
 impl BackendUpdater for Pg {
+    /// Takes the advisory lock on the workspace's row or, if there is no row yet, the locks under
+    /// which rows are created. Returns `None` on success. Advisory locks have no description, so
+    /// somebody else's is reported as an empty one.
     async fn take_lock(&self, _: &LockClaim) -> Result<Option<Vec<u8>>, StoreFault> {
         let mut lock = self.lock.lock().await;
 
@@ -138,6 +141,9 @@ impl BackendUpdater for Pg {
         Ok(())
     }
 
+    /// Writes on the connection that holds the lock, so nothing is written once that is lost. A row
+    /// that already has `text` counts as success, because only a response may have been lost. The
+    /// first write exchanges the creation locks for the lock on the new row.
     async fn replace_state(&self, previous: Option<&str>, text: &str) -> Result<bool, StoreFault> {
         let mut lock = self.lock.lock().await;
         let Session { client, has_row } = connected(&mut lock)?;
