@@ -91,6 +91,10 @@ pub(super) fn compare_decimals(a: &BigDecimal, b: &BigDecimal) -> Option<Orderin
 
 /// Adds two decimals. A negligible operand is dropped, to avoid rescaling across a huge exponent
 /// gap.
+///
+/// An operand is negligible if it is more than 200 orders of magnitude smaller, far beyond the 34
+/// digits that the caller rounds to. A zero still contributes its decimal places, as in `1 + 0.00`,
+/// but adds at most [`PRECISION`] of them.
 pub(super) fn add_decimals(a: BigDecimal, b: BigDecimal) -> BigDecimal {
     if a.is_zero() || b.is_zero() {
         let (zero, other) = if a.is_zero() { (a, b) } else { (b, a) };

@@ -81,6 +81,12 @@ impl Number {
 
     /// The estimated cost in bytes, beyond the enum itself. It is quadratic in the length of a big
     /// integer, to account for the work of converting it to text.
+    ///
+    /// The evaluator charges this against its memory budget, so the constants are rough estimates
+    /// that decide only when that limit is reached, and never a result. 64 and 96 stand for the
+    /// fixed allocations of a big integer and of a 34-digit decimal. Each 64-bit word counts as 20
+    /// bytes, which is about the number of its decimal digits, and `words / 64` is the quadratic
+    /// term.
     pub fn size(&self) -> usize {
         match self {
             Self::Big(value) => {
@@ -128,6 +134,9 @@ impl Number {
     }
 
     /// Compares by value, whatever the kinds.
+    ///
+    /// Returns `None` if either number is NaN. The flag of an infinity means negative, which is why
+    /// two of them are compared in reverse.
     pub fn compare(&self, other: &Self) -> Option<Ordering> {
         match (self, other) {
             (Self::Int(a), Self::Int(b)) => Some(a.cmp(b)),

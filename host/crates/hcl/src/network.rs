@@ -46,6 +46,10 @@ impl Network {
     }
 
     /// Like [`Network::subnets`], where each of `sizes` may add at most `most` bits to the prefix.
+    ///
+    /// Each later subnet starts after the previous one's last address, rounded up to a multiple of
+    /// its own size. Gaps that this leaves are never filled, so appending a size cannot move an
+    /// earlier subnet.
     pub(crate) fn subnets_up_to(self, most: u32, sizes: &[BigInt]) -> Result<Vec<Self>, Failure> {
         let mut subnets: Vec<Self> = Vec::new();
         for size in sizes {

@@ -81,6 +81,9 @@ impl CheckJob {
 
 impl Workspace {
     /// Takes the next package that has changed since its last check began.
+    ///
+    /// `needs_check` is cleared now and not when the check ends, so that `finish` can tell that the
+    /// package was edited in the meantime.
     pub(crate) fn next_job(&mut self) -> Option<(PackageId, CheckJob)> {
         let (id, package) = self
             .packages
@@ -102,6 +105,10 @@ impl Workspace {
 
     /// Stores the result of a check, and returns the open files that the check covers. If the
     /// package has changed since the check began, drops the diagnostics and returns no files.
+    ///
+    /// `checked.values` is `None` unless the package has evaluated, and the earlier values are then
+    /// kept for hover and completion. The directories of the check's sources are remembered, so
+    /// that an edit in one of them triggers the next check.
     pub(crate) fn finish(&mut self, id: &PackageId, checked: Checked) -> Vec<PathBuf> {
         let open = self
             .documents

@@ -160,6 +160,8 @@ impl Context for DocumentView<'_> {
             .collect()
     }
 
+    /// Built-in packages, and those that the last check has generated for Terraform code, come from
+    /// memory. Any other is read once and cached, also as `None` if it could not be read.
     fn package(&self, import_path: &str) -> Option<Snapshot> {
         let unqualified = import_path.split(':').next().unwrap_or(import_path);
         if let Some(text) = builtin(unqualified)

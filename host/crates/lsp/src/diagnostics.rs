@@ -159,6 +159,9 @@ pub(crate) struct PublishedDiagnostics(BTreeMap<PathBuf, (Uri, Vec<lsp::Diagnost
 impl PublishedDiagnostics {
     /// Returns the notifications for the files whose diagnostics have changed, and for the
     /// `checked` ones in any case.
+    ///
+    /// A file that had diagnostics and now has none gets an empty list, which is how the editor
+    /// learns to clear them. Only non-empty lists are remembered.
     pub(crate) fn update(
         &mut self,
         workspace: &Workspace,

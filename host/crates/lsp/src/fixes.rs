@@ -112,6 +112,10 @@ fn missing_import(view: &DocumentView<'_>, offset: usize) -> Vec<Fix> {
 }
 
 /// The offset and the text of an insertion that adds an import of `path` to `file`.
+///
+/// The import goes into the last import declaration if its closing parenthesis is on a later line
+/// than its last path. Otherwise, it follows the last import, the package clause or the leading
+/// attributes, whichever exists first. The text uses `\n`, which the caller converts.
 fn import_edit(file: &File, text: &str, path: &str) -> (usize, String) {
     let end_of_line = |offset: u32| {
         text.get(offset as usize..)
@@ -160,6 +164,9 @@ fn import_edit(file: &File, text: &str, path: &str) -> (usize, String) {
 
 /// Walks along the label or chain of selectors at the finding, and offers to replace the first name
 /// that completion does not know with a similar one that it does know.
+///
+/// A label is only considered if the diagnostic's path ends with it, because a finding may start at
+/// a label that is not at fault.
 fn misspelt_name(view: &DocumentView<'_>, finding: &Finding) -> Option<Fix> {
     let mut start = finding.range.start;
     for _ in 0..MOST_NAMES {

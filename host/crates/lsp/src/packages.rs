@@ -109,6 +109,10 @@ impl Workspace {
     }
 
     /// Notes that a document was opened, edited or closed.
+    ///
+    /// Packages without an open file are dropped. A package needs a check if the document is in its
+    /// directory, above it, or in a directory that its checks have read. `edited_elsewhere` covers
+    /// the directories that a running check is the first to read.
     pub(crate) fn document_changed(&mut self, path: &Path) {
         let open: BTreeSet<_> = self
             .documents
@@ -164,6 +168,9 @@ impl Workspace {
     }
 
     /// The files of a package, including those in the directories above it.
+    ///
+    /// As in CUE, the directories above count only for a named package, and only up to the top of
+    /// its module.
     fn files(&self, id: &PackageId) -> Vec<(PathBuf, Arc<str>)> {
         let (directory, name) = match id {
             PackageId::Directory(directory, name) => (directory, name),
@@ -222,6 +229,10 @@ impl Workspace {
     }
 
     /// Prepares a check of a package in its present state. A single file has none.
+    ///
+    /// The root is the directory whose installed providers the package uses. A root in another
+    /// directory is remembered, unless the package has become a root itself. Otherwise the search
+    /// is repeated, since an initialised root may have appeared.
     pub(crate) fn preview(&mut self, id: &PackageId) -> Result<Option<Preview>, Error> {
         let PackageId::Directory(directory, name) = id else {
             return Ok(None);

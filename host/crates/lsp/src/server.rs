@@ -224,6 +224,8 @@ impl<W: Write> Server<W> {
         self.queue.pop_front()
     }
 
+    /// Starts the next check once typing has paused. Only one check runs at a time. `next_check`
+    /// stays set until no package needs a check, so that the others follow without another pause.
     fn start_check(&mut self) {
         if self.is_checking || self.next_check.is_none_or(|due| due > Instant::now()) {
             return;

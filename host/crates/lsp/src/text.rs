@@ -148,6 +148,9 @@ impl Text {
     }
 
     /// Returns the text after an edit. What remains of a character that it splits becomes U+FFFD.
+    ///
+    /// A byte order mark is not part of `content`, so it is put back unless the edit replaces the
+    /// start of the editor's first line, where the mark is.
     pub(crate) fn edited(&self, range: lsp::Range, new: &str) -> Self {
         let start = self.offset(range.start);
         let mut text = self.content.to_string();

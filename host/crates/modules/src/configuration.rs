@@ -181,6 +181,9 @@ impl Configuration {
     }
 
     /// The location of a module, or `None` if its registry is `none`.
+    ///
+    /// The route with the longest matching prefix applies, or else the default. `rest` is the
+    /// module's path without that prefix. The hashed encodings always hash the whole path.
     pub(crate) fn locate(&self, path: &str) -> Result<Option<Location>, Diagnostic> {
         let matching = ImportPath::new(path)
             .module_paths()

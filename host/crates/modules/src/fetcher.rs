@@ -99,6 +99,9 @@ impl Fetcher {
 
     /// The archive of a release. A pinned archive is taken from memory or the cache if possible,
     /// unless tags are being checked. Anything else is downloaded.
+    ///
+    /// `pin` is the digest that the lock file has for the release, if any. The archive is kept in
+    /// memory, from where [`Self::store`] writes it to the cache.
     fn get(&self, release: &Release, pin: Option<ContentHash>) -> Result<Arc<Archive>, Diagnostic> {
         let known = match pin {
             Some(pin) if !self.checks_tags => lock(&self.archives)

@@ -106,6 +106,9 @@ fn is_state_in_json(text: &str) -> bool {
 
 /// Whether a text has the header of a private key followed by key data. A header alone does not
 /// count, because a schema or a manual may mention it.
+///
+/// Key data is a run of at least 40 Base64 characters within the 300 characters after the header,
+/// and before the next `-----`.
 fn has_private_key(text: &str) -> bool {
     let is_data = |word: &str| word.len() >= 40;
     let is_followed_by_data = |(at, header): (usize, &str)| {

@@ -11,6 +11,10 @@ use crate::{Errors, Fetcher};
 
 /// The tidy dependencies of the reader's module. A version is never lowered, and is raised only if
 /// another module requires that.
+///
+/// Each round surveys the imports with the dependencies so far, until a round changes nothing.
+/// Registries are searched for missing packages only when listing and raising have settled. A
+/// refused login is reported in the last round, next to the packages that are still missing.
 pub fn tidy(reader: &mut Reader, fetcher: &Fetcher) -> Result<Dependencies, Errors> {
     let mut dependencies = reader.module_file()?.dependencies.clone();
     loop {
@@ -56,6 +60,9 @@ pub fn tidy(reader: &mut Reader, fetcher: &Fetcher) -> Result<Dependencies, Erro
 }
 
 /// Lists the modules that are used but so far only required by others.
+///
+/// `with_local` holds the dependencies including local replacements. A replaced module is left as
+/// it is, and so is one that already has a version.
 fn list_used(dependencies: &mut Dependencies, survey: &Survey, with_local: &Dependencies) {
     let is_replaced = |id| {
         with_local

@@ -114,6 +114,9 @@ async fn destroy_and_remove(
 
 /// Destroys every object in the test's state, except those that a state of the root also manages.
 /// Tries one specification after another until nothing remains.
+///
+/// Success is decided by the state being empty, and not by the result of an attempt. If objects
+/// remain, the first attempt that failed supplies the error.
 async fn destroy_all(
     session: &TestSession,
     durable: &TestDirectory,
@@ -208,6 +211,9 @@ async fn prepare_inventory(
 }
 
 /// Plans and applies one destroy of the test's state, with the specification that `inputs` select.
+///
+/// With `retry_all`, interrupted creates are assumed to have left nothing. A plan that would only
+/// forget a record is refused, because its object would be left without a trace.
 async fn destroy(session: &TestSession, inputs: &StepInputs, retry_all: bool) -> Result<(), Error> {
     // The interrupt that has ended the test must not stop this too.
     let workspace = session
@@ -278,6 +284,10 @@ fn remaining_addresses(state: &State) -> Result<std::collections::BTreeSet<Addre
 
 /// Puts the released records back, and turns off the attributes with which a deletion would leave
 /// an object in place.
+///
+/// A released record is one that a step dropped from the state without deleting its object, and
+/// that the test's manifest has kept. The manifest's list is cleared only after the commit, so that
+/// a kill in between loses no object.
 async fn make_deletable(
     session: &TestSession,
     durable: &TestDirectory,

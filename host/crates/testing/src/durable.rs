@@ -133,6 +133,9 @@ impl TestDirectory {
 
     /// Stores what is needed to undo a plan: the inputs of its step, and the records that it drops
     /// without deleting their objects.
+    ///
+    /// This must happen before the apply, so that a clean-up after a kill finds both. `inputs` is
+    /// `None` for the later rounds of an apply, whose inputs are already stored.
     pub(crate) fn before_apply(
         &self,
         inputs: Option<&StepInputs>,

@@ -122,6 +122,10 @@ impl StepExecution<'_> {
 
     /// Stores the plan, its errors and the mocks' doubts in `attempt`. Fails if the plan would take
     /// over an existing object, or if a guard cannot be decided because of the doubts.
+    ///
+    /// A doubt is a change that a mock has planned in place although the real provider might
+    /// replace the object. The plan is stored first, so that it is available even if the review
+    /// fails.
     fn review(
         &self,
         workspace: &Workspace,

@@ -36,6 +36,10 @@ pub(crate) fn nothing() -> StepResult {
 
 /// Builds the value that a step's `expect` is compared with. Evaluates only the parts that the test
 /// file mentions. If `is_applied`, the objects come from the state, and otherwise from the plan.
+///
+/// `doubts` are the changes that a mock planned in place although they might be replacements.
+/// Whatever depends on that is made unknown and listed in `undecided` with the reason, so that no
+/// expectation passes on a guess.
 pub(crate) async fn collect(
     file: &TestFile,
     workspace: &Workspace,

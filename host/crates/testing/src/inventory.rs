@@ -27,6 +27,10 @@ pub struct Inventory {
 impl Inventory {
     /// Sorts the resources of a test's state, including interrupted creates, by whether `others`
     /// has their objects too.
+    ///
+    /// `others` holds the objects in the root's real states. An address that has both a record and
+    /// an interrupted create is skipped if either matches, since deleting would be the unsafe
+    /// choice.
     pub(crate) fn of(
         state: &dyn StateView,
         providers: &dyn Providers,

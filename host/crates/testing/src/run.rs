@@ -183,6 +183,10 @@ impl TestRun<'_> {
     }
 
     /// Runs one step, and compares its requests with its recording if it has one.
+    ///
+    /// The number of earlier results is the step's index. The second check for an interrupt comes
+    /// before the step's result is used, so that an error caused by the interrupt is reported as
+    /// one.
     async fn step(
         &self,
         run: &StepRun<'_>,

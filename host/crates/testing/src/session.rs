@@ -263,6 +263,9 @@ pub(crate) fn deployed_objects<'i>(
 }
 
 /// The root's parameters, with the variables, tags and policies of a step.
+///
+/// Later variable options take precedence, so a run's automatic `.tfvars` files go before those of
+/// the command line, and the step's own variables last. The step's policies replace the root's.
 fn parameters(root: &Loader, inputs: &StepInputs) -> Parameters {
     let mut parameters = root.parameters().clone();
     let files = inputs.run.iter().flat_map(|run| &run.variable_files);

@@ -44,6 +44,9 @@ pub(crate) struct StepRun<'a> {
 impl StepRun<'_> {
     /// Runs the step, checks its errors, its `expect` and its warnings, and returns the result that
     /// later steps can refer to.
+    ///
+    /// After an apply without errors, a second plan must be empty. The result is collected only if
+    /// this step has an `expect` or the file mentions `result`, since that costs an evaluation.
     pub(crate) async fn run(
         &self,
         access: Access,
@@ -207,6 +210,9 @@ impl StepRun<'_> {
 
     /// Compares the warnings of `plan` with the step's `warnings` field. A failed check must be
     /// listed there, and an empty list allows no warnings at all.
+    ///
+    /// Without a `warnings` field, any warning other than a failed check is accepted. A non-empty
+    /// list also allows warnings that it does not name.
     fn check_warnings(
         &self,
         plan: Option<&CheckedPlan>,

@@ -29,6 +29,9 @@ enum Resolved {
 
 /// Reads a scalar by go-yaml's rules. `tag` is the scalar's full tag, if it has one. Errors quote
 /// neither the text nor the tag, because either may be a password.
+///
+/// The result has the scalar both as a value and as a key. Null, and an integer beyond `i64`,
+/// cannot be a key. A float key is printed with 32 bits of precision.
 pub(super) fn scalar(text: &str, style: ScalarStyle, tag: Option<&str>) -> Result<Scalar, String> {
     let kind = tag.map(|tag| tag.strip_prefix(NAMESPACE).unwrap_or(""));
     let is_implicit = kind.is_none() && matches!(style, ScalarStyle::Plain { .. });

@@ -83,6 +83,10 @@ impl<'t> JsonReader<'t> {
     }
 
     /// Reads a value, and records its position and that of its label if positions are wanted.
+    ///
+    /// `self.siblings` is emptied while the value is read, so that it collects the value's own
+    /// entries. It is not restored after an error, which ends the decoding. `label` is empty unless
+    /// the value is a field.
     fn entry(&mut self, label: Range<usize>, depth: usize) -> Result<Value, DecodeError> {
         let Some(mut siblings) = self.siblings.as_mut().map(std::mem::take) else {
             return self.value(depth);

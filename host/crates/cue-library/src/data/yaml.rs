@@ -124,6 +124,10 @@ struct DocumentBuilder {
 impl DocumentBuilder {
     /// Handles one parser event: opens or closes a collection, or adds a scalar or an alias's
     /// value.
+    ///
+    /// Anchors are stored only when their node is complete, so an alias to an unknown id is inside
+    /// its own anchor. A scalar that is valid only as a key gets null as a value that is never
+    /// used.
     fn event(&mut self, event: Event<'_>, span: Span) -> Result<(), DecodeError> {
         let at = span.start;
         match event {
@@ -265,6 +269,10 @@ impl DocumentBuilder {
 
     /// Adds a finished node to its parent, or to the documents. The node is also stored for later
     /// aliases unless `anchor` is 0, which means that it has no anchor.
+    ///
+    /// `parts` must stay parallel to the elements or fields. Without an `index`, a repeated key is
+    /// kept for CUE to unify. A mapping gets one at its first `<<`, or from the start in Go's
+    /// dialect, and later entries then replace earlier ones.
     fn complete(
         &mut self,
         anchor: usize,

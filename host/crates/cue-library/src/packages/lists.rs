@@ -231,6 +231,9 @@ fn concat(arguments: &[Value], host: &mut dyn Host) -> Result {
 }
 
 /// `list.FlattenN(list, depth)`: expands nested lists up to `depth` levels, or all if negative.
+///
+/// An unknown element that may be a list makes the whole result unknown, because its length is not
+/// known. A negative depth never reaches zero.
 fn flatten(arguments: &[Value], host: &mut dyn Host) -> Result {
     let depth = args::integer(arguments, 1)?;
     let mut out = Vec::new();
@@ -339,6 +342,9 @@ fn range(arguments: &[Value], host: &mut dyn Host) -> Result {
 }
 
 /// `list.UniqueItems(list)`: compares every pair of elements, and charges the host for that work.
+///
+/// A handle is an element that is not concrete. As a validator, the function fails with a message
+/// instead of returning false.
 fn unique(arguments: &[Value], host: &mut dyn Host) -> Result {
     let elements = args::list(arguments, 0)?;
     for (at, value) in elements.iter().enumerate() {

@@ -400,6 +400,8 @@ fn power(x: &BigDecimal, y: &BigDecimal) -> Result {
 }
 
 /// The inverse error function: a closed-form approximation, refined by Halley's method.
+///
+/// The approximation is Winitzki's, and 0.147 is its constant. The result is NaN outside -1 to 1.
 fn inverse_erf(y: f64) -> f64 {
     if !(-1.0..=1.0).contains(&y) {
         return f64::NAN;

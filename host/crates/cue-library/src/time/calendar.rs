@@ -66,6 +66,9 @@ impl DateTime {
 }
 
 /// Days from 1970-01-01 to a date.
+///
+/// This is the inverse of [`civil_date`]. An era is 400 years or 146,097 days, and 719,468 days lie
+/// between 0000-03-01 and 1970-01-01.
 fn days_since_epoch(year: i64, month: i64, day: i64) -> i64 {
     // Start the year in March, so that the leap day comes last.
     let (year, month) = if month > 2 {
@@ -80,6 +83,10 @@ fn days_since_epoch(year: i64, month: i64, day: i64) -> i64 {
 }
 
 /// The year, month and day that is `days` after 1970-01-01.
+///
+/// This is Howard Hinnant's `civil_from_days`. It counts from 0000-03-01, which is 719,468 days
+/// before 1970, in eras of 400 years or 146,097 days. Years start in March so that the leap day
+/// comes last, and five months from there have 153 days.
 fn civil_date(days: i128) -> (i64, i64, i64) {
     let days = days + 719_468;
     let era = days.div_euclid(146_097) as i64;

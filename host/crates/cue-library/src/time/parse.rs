@@ -294,6 +294,9 @@ impl<'t> TimeReader<'t> {
     }
 
     /// Reads a UTC offset in the given form into `parts`.
+    ///
+    /// `form.parts` is 1 for hours, 2 with minutes and 3 with seconds. The limits of 24 and 60 are
+    /// inclusive on purpose, as in Go.
     fn offset(&mut self, form: Offset, parts: &mut TimeFields) -> Option<()> {
         if form.zulu && self.rest.first() == Some(&b'Z') {
             self.take(1)?;
@@ -343,6 +346,9 @@ fn nanoseconds(text: &[u8]) -> Option<i64> {
 }
 
 /// The length of the zone abbreviation at the start of `text`.
+///
+/// The accepted forms are Go's: three capitals, four or five that end in `T`, a few special names,
+/// and signed hours with or without `GMT`. Returns `None` for anything else.
 fn zone_name_length(text: &[u8]) -> Option<usize> {
     if text.starts_with(b"ChST") || text.starts_with(b"MeST") {
         return Some(4);

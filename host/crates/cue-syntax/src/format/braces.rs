@@ -9,6 +9,10 @@ use crate::ast::*;
 
 impl<'a> Formatter<'a> {
     /// Prints a struct with its braces. The caller has entered its frame.
+    ///
+    /// A frame holds a node's unprinted comments, and position 1 is directly after the `{`.
+    /// `Space::Unset` marks a generated node, whose struct is always broken into lines.
+    /// `NO_OVERRIDE` makes the printer ignore the source's whitespace.
     pub(super) fn struct_(&mut self, node: &'a Struct) {
         let mut whitespace = Whitespace::NO_BLANK;
         let mut form_feed = self.form_feed();
@@ -71,6 +75,9 @@ impl<'a> Formatter<'a> {
     }
 
     /// Prints a list with its brackets. The caller has entered its frame.
+    ///
+    /// A frame holds a node's unprinted comments, and position 1 is directly after the `[`. The
+    /// comma that is requested after the last element is written only if a line break follows.
     pub(super) fn list(&mut self, node: &'a List) {
         let mut whitespace = Whitespace::NO_BLANK | Whitespace::INDENT;
         let commented = node
@@ -193,6 +200,9 @@ impl<'a> Formatter<'a> {
     }
 
     /// Prints one clause of a comprehension. Its continuation lines are indented.
+    ///
+    /// Comments are placed by counting a clause's tokens and children, so a `for` without a key
+    /// skips a position. Every `INDENT` needs its `unindent`.
     fn clause(&mut self, clause: &'a Clause) {
         match clause {
             Clause::For(node) => {

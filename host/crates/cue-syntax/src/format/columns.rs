@@ -110,6 +110,10 @@ struct ColumnWriter<'a> {
 impl ColumnWriter<'_> {
     /// Aligns and writes lines `start..end`, given the widths of their leading columns in
     /// `self.widths`.
+    ///
+    /// Each run of lines that has a cell in the next column gets a width for it, and is handled
+    /// recursively. A line's last cell belongs to no column. A column of only empty alignment stops
+    /// has width 0.
     fn block(&mut self, mut start: usize, end: usize) {
         let column = self.widths.len();
         let lines = self.lines;

@@ -161,6 +161,10 @@ impl<'a> Formatter<'a> {
     }
 
     /// The nested field, if `field` should be printed in the shorthand `a: b: 1`.
+    ///
+    /// Braces from the source stay unless the formatter simplifies and the outer field has no
+    /// comments. Attributes, or comments on the inner field, rule the shorthand out. When only
+    /// tokens are compared, there is never a shorthand, so that both spellings compare equal.
     fn inline_field(&self, field: &'a Field) -> Option<&'a Field> {
         if self.printer.tokens_only {
             return None;
@@ -195,6 +199,9 @@ impl<'a> Formatter<'a> {
 
     /// Prints a declaration with its comments. Every arm pushes one frame, which is left at the
     /// end.
+    ///
+    /// A frame holds a node's unprinted comments. A form feed is a line break that ends the
+    /// alignment of the fields above.
     fn format_declaration(&mut self, declaration: &'a Declaration) {
         match declaration {
             Declaration::Field(node) => {
@@ -269,6 +276,9 @@ impl<'a> Formatter<'a> {
     }
 
     /// Prints a field, from its label to its attributes. The caller has entered its frame.
+    ///
+    /// The value is aligned with its neighbours at a tab stop, unless it is likely to span lines or
+    /// a brace was opened on this line. A form feed is a line break that ends the alignment.
     fn field(&mut self, node: &'a Field) {
         self.label(&node.label);
         if let Some(alias) = &node.alias {

@@ -159,6 +159,10 @@ impl<'a> Formatter<'a> {
     }
 
     /// Prints a binary expression, in parentheses if the context's precedence `outer` needs them.
+    ///
+    /// `depth` is 1 at the top, and more where arithmetic gets no spaces. Each of `levels` is an
+    /// operator of the chain with its cutoff (the lowest precedence without spaces) and its depth.
+    /// All but the outermost enter a frame for their comments, which is left on the way back.
     fn binary(&mut self, node: &'a Binary, outer: u8, depth: usize) {
         let own = precedence(node.operator);
         if own < outer {
@@ -321,6 +325,8 @@ impl<'a> Formatter<'a> {
         self.operator("]");
     }
 
+    /// Prints a call. With several arguments, `depth` rises, so that arithmetic in them gets no
+    /// spaces. The comma after the last argument is written only if a line break follows.
     fn call(&mut self, node: &'a Call, depth: usize) {
         let depth = if node.arguments.len() > 1 {
             depth + 1

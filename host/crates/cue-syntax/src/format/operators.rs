@@ -81,6 +81,9 @@ pub(super) struct OperatorMix {
 
 impl OperatorMix {
     /// Adds to `mix` the operators of `node`, and of the operands that need no parentheses.
+    ///
+    /// Precedence 6 is that of `+` and `-`, and 7 that of `*` and `/`. A `clash` of 8 is above
+    /// both, so `a / *b` gives every operator spaces.
     fn of(node: &Binary, mix: &mut OperatorMix) {
         let mut node = node;
         loop {
@@ -110,6 +113,9 @@ impl OperatorMix {
     }
 
     /// The lowest precedence that is printed without spaces.
+    ///
+    /// At the top (`depth` 1), 7 takes the spaces from products next to sums, and 8 gives every
+    /// operator spaces. In nested positions, 6 takes them from all arithmetic.
     pub(super) fn cutoff(node: &Binary, depth: usize) -> u8 {
         let mut mix = OperatorMix::default();
         Self::of(node, &mut mix);

@@ -125,6 +125,10 @@ impl Printer {
     }
 
     /// Merges the next token's source whitespace with the pending request and writes the result.
+    ///
+    /// Nothing is written if the source's whitespace is unknown or overridden, and the request then
+    /// waits for the token. After a comment, a line break is forced, or the token would become part
+    /// of the comment.
     pub(super) fn space(&mut self, space: Space) {
         let space = if self.single_line_depth > 0 && space >= Space::Newline {
             Space::Unset
@@ -181,6 +185,9 @@ impl Printer {
     }
 
     /// Writes a literal, normalising numbers and the indentation of multi-line strings.
+    ///
+    /// A multi-line string is indented one level deeper than its line. From six levels on, it keeps
+    /// the indentation that it has.
     pub(super) fn literal(&mut self, literal: &Literal) {
         let text = match literal.kind {
             LiteralKind::String if self.indent < 6 => indented(&literal.text, self.indent + 1),

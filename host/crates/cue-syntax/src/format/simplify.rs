@@ -18,6 +18,9 @@ pub(super) fn simplify(declarations: &mut [Declaration]) {
 
 /// Unquotes the labels among `declarations` that no reference inside them would be captured by, and
 /// does the same in nested structs.
+///
+/// `scopes` has a map for each enclosing struct, in which a label is true until a reference with
+/// its name is seen. All references must therefore be visited before any label is changed.
 fn struct_(declarations: &mut [Declaration], scopes: &mut Scopes) {
     let mut scope = HashMap::new();
     for declaration in &*declarations {

@@ -52,6 +52,9 @@ impl Verbatim {
 
     /// Ends the current declaration. `ends_in_comment` is true if the last thing printed was a
     /// comment.
+    ///
+    /// `around` is what `enter` has returned. The declaration is added to `found` if a comment lies
+    /// inside it, or if one that follows it in the source was printed before its last token.
     pub(super) fn leave(&mut self, around: EnclosingDeclaration, ends_in_comment: bool) {
         let left = std::mem::replace(&mut self.around, around);
         self.around.last_comment = self.around.last_comment.max(left.last_comment);

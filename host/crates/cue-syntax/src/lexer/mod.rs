@@ -203,6 +203,9 @@ impl<'a> Lexer<'a> {
     }
 
     /// Scans the token at `start`, after the whitespace before it has been skipped.
+    ///
+    /// `lines` and `blanks` describe that whitespace, and are reset for the next token.
+    /// `after_comma` is set for the first token after a written comma, passing over comments.
     fn token_at(&mut self, start: usize) -> Token<'a> {
         let space = match (self.lines, self.blanks) {
             (2.., _) => Space::Section,

@@ -30,6 +30,9 @@ impl<'a> Lexer<'a> {
         (kind, kind == TokenKind::String)
     }
 
+    /// Scans the opening quotation marks and the rest of the string. Two marks followed by all the
+    /// hashes are an empty string, and in a raw string three are one quotation mark, as in `#"""#`.
+    /// Any other three open a multi-line string.
     fn string_kind(&mut self, hashes: usize) -> TokenKind {
         let start = self.at - hashes;
         let mark = self.byte().unwrap_or(b'"');
@@ -83,7 +86,14 @@ impl<'a> Lexer<'a> {
         }
     }
 
-    /// Reads up to the closing quotation marks or to `\(`.
+    /// Scans a string's contents, and consumes its closing delimiter or the `\(` of an
+    /// interpolation. In the latter case, `quote` is saved for [`Self::resume_interpolation`].
+    /// `at_line_start` is true only after the line break that opens a multi-line string.
+    ///
+    /// Each round consumes one character, after skipping plain text. `closes` only looks ahead, and
+    /// `escape` consumes the rest of an escape, but not the `(` of an interpolation. Spaces, tabs
+    /// and carriage returns keep `line_start`. Any other character records the line's indentation
+    /// and clears `line_start`, and must still reach the check for a backslash.
     fn string_body(&mut self, mut quote: OpenString, at_line_start: bool) -> TokenKind {
         let multi_line = quote.marks == 3;
 

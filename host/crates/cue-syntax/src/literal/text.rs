@@ -105,6 +105,10 @@ impl<'a> Quotes<'a> {
     }
 
     /// Decodes a piece that ends in the closing delimiter or in `\(`.
+    ///
+    /// `piece` starts after the opening delimiter and the first line's indentation, or after the
+    /// `)` of an interpolation. Carriage returns are dropped, and each line loses the indentation
+    /// of the closing quotes.
     pub(super) fn decode(&self, piece: &str) -> Result<Vec<u8>, LiteralError> {
         let mut out = Vec::with_capacity(piece.len());
         let mut rest = piece;

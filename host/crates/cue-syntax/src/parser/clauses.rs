@@ -59,6 +59,10 @@ impl Parser<'_> {
 
     /// Consumes a clause keyword. In the first clause, returns `Err` if the next token shows that
     /// it is an identifier.
+    ///
+    /// On success, returns the keyword's offset and leading whitespace, and leaves a node open for
+    /// comments, which the caller must close. `if !x` is a condition, whereas `if!: x` is a
+    /// required field.
     fn clause_keyword(&mut self, first: bool) -> Result<(u32, Space), Identifier> {
         self.comments.open();
         let span = self.token_span();
@@ -85,6 +89,9 @@ impl Parser<'_> {
         Ok((span.start, space))
     }
 
+    /// Parses `for v in x` or `for k, v in x`. The comment position is set to 4 before `in` in
+    /// either form, as if there were a key and a comma, because the formatter also skips a position
+    /// for a missing key.
     fn for_clause(&mut self, first: bool) -> Result<Clause, Identifier> {
         let (start, space) = self.clause_keyword(first)?;
         let mut value = self.declared_identifier();

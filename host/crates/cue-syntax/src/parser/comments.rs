@@ -154,6 +154,10 @@ impl CommentState {
     }
 
     /// Closes the innermost node, and counts it as one position of its parent.
+    ///
+    /// The node's comments are stored under the id in `comments`, and are lost if that is not a
+    /// placeholder from `reserve`. The bottom of the stack stands for the file, and is never
+    /// popped.
     fn pop_node(&mut self, comments: &Comments) {
         if self.stack.len() < 2 {
             return;
@@ -210,6 +214,9 @@ impl CommentState {
         }
     }
 
+    /// Ends a list of siblings, such as declarations. Comments after the last item go behind all of
+    /// that item's own, which is what the position `i8::MAX` means. Directly nested lists share one
+    /// frame, so only the outermost pops it and counts as one position of its parent.
     fn pop_list(&mut self) {
         let top = self.top();
         if let Some(child) = top.last_child

@@ -279,6 +279,9 @@ impl Parser<'_> {
 
     /// Parses a field from its colon on. In `a: b: 1 @x()`, the attribute belongs to the innermost
     /// field.
+    ///
+    /// `leave_nesting` is needed even if `enter_nesting` has failed, since that counts the level in
+    /// any case.
     fn field(
         &mut self,
         label: Label,

@@ -93,6 +93,10 @@ impl Parser<'_> {
     }
 
     /// Parses the binary operators after `left` that bind at least as tightly as `precedence`.
+    ///
+    /// Precedences run from 1 for `|` to 7 for `*`. The right operand needs a higher one, which
+    /// makes operators left-associative. `left` was parsed before its comment node is opened, so
+    /// the position is set to 1 to count it.
     pub(super) fn binary_tail(&mut self, precedence: u8, mut left: Expression) -> Expression {
         let mut length = 0;
         loop {
@@ -326,6 +330,9 @@ impl Parser<'_> {
     }
 
     /// Parses `[index]`, `[index]?` or `[low:high]` after `operand`.
+    ///
+    /// `operand` was parsed before the comment node is opened, so the position is set to 1 to count
+    /// it.
     fn index_or_slice(&mut self, operand: Expression) -> Expression {
         self.comments.open();
         self.comments.set_position(1);

@@ -46,6 +46,9 @@ fn attach_comments(
 
 impl Parser<'_> {
     /// The leading attributes and the package clause.
+    ///
+    /// An `@experiment` takes effect at once, because it decides how the rest is parsed. This opens
+    /// the list for the comments of the file's declarations, which `file` closes.
     pub(super) fn header(&mut self) -> Vec<Declaration> {
         let mut declarations = Vec::new();
         self.comments.open_list();

@@ -43,6 +43,10 @@ impl Parser<'_> {
     }
 
     /// Parses a string with interpolations, as alternating pieces of text and expressions.
+    ///
+    /// There must be one more piece than expressions, even after an error. Three comment frames are
+    /// opened: for the interpolation, for the list of its parts, and for the current piece, which
+    /// is closed before each expression and opened again after it.
     pub(super) fn interpolation(&mut self) -> Interpolation {
         self.comments.open();
         self.comments.open_list();
@@ -123,6 +127,10 @@ impl Parser<'_> {
     }
 
     /// Parses a list, and notes whether line breaks separate its elements in place of commas.
+    ///
+    /// `commas` says for each element whether a written comma precedes it. One missing comma
+    /// between elements makes the whole list one without commas. A single element is judged by its
+    /// trailing comma.
     pub(super) fn list(&mut self) -> List {
         let open = self.place();
         self.next();

@@ -76,6 +76,9 @@ impl<'a> Parser<'a> {
 
     /// Skips to the next comma after an error. Stops at the same comma only a limited number of
     /// times, so that the parser makes progress.
+    ///
+    /// `synchronised` holds the offset of the last comma that it stopped at, and how often it has
+    /// stopped there again. The comma is not consumed.
     pub(super) fn synchronise(&mut self) {
         loop {
             match self.token.kind {

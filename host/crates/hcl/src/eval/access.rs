@@ -11,6 +11,10 @@ use crate::value::{Marks, Refinement, Value};
 
 impl Evaluation<'_> {
     /// Evaluates `root`, and applies the attribute, index and splat `steps` to the result.
+    ///
+    /// `self.failed` is cleared while the steps are applied, to tell their failure from an earlier
+    /// one, and is merged back at the end. A mistake is stored as the error directly, because
+    /// `report` stays quiet inside `try`.
     pub(super) fn traversal(&mut self, root: &Expression, steps: &[Step]) -> Value {
         let (value, taken) = match &root.kind {
             ExpressionKind::Variable(name) => self
@@ -63,6 +67,9 @@ impl Evaluation<'_> {
 
     /// Applies `steps` to `value` in order. Each part inherits the marks of the value that contains
     /// it.
+    ///
+    /// A mark says that a value is sensitive or ephemeral. If the budget runs out, the result is
+    /// only a stand-in: the budget has recorded the stop, and `evaluate` reports it.
     fn follow_steps(&mut self, mut value: Value, steps: &[Step]) -> Value {
         for step in steps {
             let budget = self.budget();
@@ -326,6 +333,9 @@ impl Evaluation<'_> {
 
     /// Applies `steps` to each element of a collection that has `marks`. Stops early if the budget
     /// runs out.
+    ///
+    /// The elements do not carry `marks`, so these are added to `enclosing_marks` for the duration,
+    /// which keeps error messages from quoting a secret.
     fn follow_steps_for_each(
         &mut self,
         elements: &[Value],

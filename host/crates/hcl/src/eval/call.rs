@@ -28,6 +28,10 @@ const OPENTOFU_FUNCTIONS: &[&str] = &[
 
 impl Evaluation<'_> {
     /// Evaluates a call of a built-in function, or of a function that the scope provides.
+    ///
+    /// Built-in functions take precedence, and handle their arguments' marks themselves. The result
+    /// of any other function gets the marks of all arguments here. A failure that is `unsupported`
+    /// stops the evaluation, so that `try` cannot hide it.
     pub(super) fn call(&mut self, call: &Call, span: Span) -> Value {
         if self.budget().scan_text(&call.name).is_err() {
             return Value::untyped();

@@ -62,6 +62,9 @@ impl Evaluation<'_> {
     }
 
     /// Evaluates both branches of an unknown condition, without reporting their errors.
+    ///
+    /// A file call in such a branch is tentative: the host is told that its result is not used yet.
+    /// `file_uses` shows whether either branch has used a file at all.
     fn undecided_branches(&mut self, choice: &Conditional) -> [Value; 2] {
         let evaluator = self.evaluator;
         let mut evaluate =

@@ -19,6 +19,9 @@ impl Evaluation<'_> {
 
     /// Evaluates `try(…)`: the first argument that does not fail. If all fail, the last error is
     /// reported. A result with unknown parts might still fail later, so it becomes wholly unknown.
+    ///
+    /// A leniency is something that pravo has accepted although Terraform 1.11 fails there. The
+    /// result would then depend on the version, so the later arguments are compared with it.
     pub(super) fn first_success(&mut self, call: &Call, span: Span) -> Value {
         let Some((last, others)) = call.arguments.split_last() else {
             return self.fail("hcl.call", "`try` needs an argument", span);
@@ -91,6 +94,9 @@ impl Evaluation<'_> {
 
     /// Evaluates `can(…)`. The result is unknown if the argument has unknown parts, which might
     /// still fail.
+    ///
+    /// If the argument succeeds only through a leniency, which is something that fails in Terraform
+    /// 1.11, the evaluation stops, because the versions would give opposite answers.
     pub(super) fn succeeds(&mut self, call: &Call, span: Span) -> Value {
         let (value, failed) = match (call.arguments.as_slice(), call.expands) {
             ([argument], false) => {

@@ -76,6 +76,11 @@ impl Evaluator<'_> {
 
     /// Like [`Evaluator::reusing`], but calls `find_inputs` only at a site that has proved costly.
     /// `context` is the state that both closures need.
+    ///
+    /// A site is a piece of code, and has an entry in the memo only after a costly result.
+    /// `find_inputs` returns `None` to prevent reuse. A reused result must repeat the side effects
+    /// of computing it, which are its use of files and its leniency (that Terraform 1.11 would have
+    /// failed).
     fn reusing_in<C, E>(
         &self,
         context: &mut C,
@@ -145,6 +150,9 @@ impl Evaluator<'_> {
 
 impl Evaluation<'_> {
     /// Evaluates an expression, unless its references had the same values before.
+    ///
+    /// A failed evaluation still has a stand-in value, which travels as `Err` so that it is not
+    /// kept. `self.failed` is cleared to see this expression's own failure, and is merged back.
     pub(super) fn reuse_or_dispatch(&mut self, expression: &Expression) -> Value {
         // A template is parsed again by each evaluator, so its sites would only pile up.
         if self.place != EvaluationContext::Module

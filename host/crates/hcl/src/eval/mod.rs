@@ -389,6 +389,9 @@ impl<'r> Evaluation<'r> {
     }
 
     /// Reports a failure of an operation on values that have `marks`.
+    ///
+    /// Any mark hides the reason, which may quote a secret. A failure that is `unsupported` stops
+    /// the whole evaluation, because Terraform may have a result and `try` must not fall back.
     fn fail_with(
         &mut self,
         code: &str,

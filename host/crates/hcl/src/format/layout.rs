@@ -91,6 +91,9 @@ struct Draft {
 impl Draft {
     /// Appends the tokens of line number `line`, with tab stops for its indentation, its aligned
     /// `=` and its aligned comment.
+    ///
+    /// A stop replaces the space before its token, so those for `=` and comments start with a
+    /// padding of 1. `Some(index) < equals.max(comment)` is false if the line has neither.
     fn add_line(&mut self, line: usize, indentation: usize, tokens: &[Token]) {
         let equals = aligned_equals(tokens);
         let comment = aligned_comment(tokens);

@@ -106,6 +106,9 @@ fn hash_password(args: &Arguments<'_>) -> Result<Value> {
 }
 
 /// `rsadecrypt(ciphertext, key)`, for a ciphertext in Base64 and a key in PEM.
+///
+/// The work is charged before the key is parsed, and grows with the square of the key's length. The
+/// divisor is only an estimate, and does not affect the result.
 fn decrypt(args: &Arguments<'_>) -> Result<Value> {
     let ciphertext = from_base64(args.text(0)?)?;
     let pem = args.text(1)?.trim();

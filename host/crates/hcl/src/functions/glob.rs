@@ -83,6 +83,9 @@ fn translate(segment: &str) -> Option<String> {
 }
 
 /// `fileset(base, pattern)`: the paths of the regular files that match, relative to `base`.
+///
+/// `seen` keeps several `**` from visiting a directory twice at the same segment. Inside `.git`, a
+/// name is looked up in the listing, because a host may answer nothing else there.
 fn file_set(args: &Arguments<'_>) -> Result<Value> {
     let base = clean_path(args.text(0)?);
     let pattern = clean_path(args.text(1)?.trim_start_matches('/'));

@@ -148,6 +148,9 @@ fn merged_type(args: &Arguments<'_>) -> Result<Type> {
 
 /// `merge(mappings…)`, in which later entries replace earlier ones. The result is a map if all
 /// arguments are maps of one type, and otherwise an object.
+///
+/// Some releases fail if all arguments are null objects of one type. That failure is imitated only
+/// inside `try` or `can`, where objects may have been made from the fallback.
 fn merge(args: &Arguments<'_>) -> Result<Value> {
     if let Some(ty @ Type::Object(attributes)) = args.values.first().map(Value::ty)
         && !attributes.is_empty()

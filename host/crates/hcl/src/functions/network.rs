@@ -87,6 +87,8 @@ fn contains(args: &Arguments<'_>) -> Result<Value> {
     Ok(outer.contains(inner).into())
 }
 
+/// `cidrhost(network, number)`. Number 0 also accepts an IPv4 network in IPv6 notation, since that
+/// is the one address that Terraform gets right for it.
 fn host(args: &Arguments<'_>) -> Result<Value> {
     let number = integer_argument(args, 1)?;
     let network = if number == BigInt::ZERO {
@@ -125,6 +127,9 @@ fn subnet(args: &Arguments<'_>) -> Result<Value> {
 }
 
 /// `cidrsubnets(network, new_bits…)`.
+///
+/// Each subnet may add at most 32 bits, unless the followed release allows more. The host is asked
+/// only if that matters, because asking prevents the reuse of the result.
 fn subnets(args: &Arguments<'_>) -> Result<Value> {
     let network = network(args)?;
     let sizes: Vec<BigInt> = (1..args.values.len())

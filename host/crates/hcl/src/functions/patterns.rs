@@ -48,6 +48,9 @@ pub(super) fn compile(args: &Arguments<'_>, source: &str, index: usize) -> Resul
 
 /// Iterates over the matches in `text`, and charges the budget for each. That includes the bytes
 /// after a match that the next search reads again; see [`Overshoot`].
+///
+/// Measuring needs another automaton, so it starts only after [`FEW_MATCHES`]. Until then, or if it
+/// fails, the rest of the text is charged at a low flat rate.
 fn matches<'t>(
     args: &'t Arguments<'_>,
     pattern: &'t Pattern,

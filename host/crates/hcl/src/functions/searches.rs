@@ -102,6 +102,9 @@ fn matches<'a>(
     Ok(elements.iter().map(|element| element.equals(wanted)))
 }
 
+/// `contains(sequence, value)`. The result is unknown if no element is equal but one may turn out
+/// to be. The function charges the budget itself, so the binary search in a set of strings does not
+/// pay for the set's size.
 fn contains(args: &Arguments<'_>) -> Result<Value> {
     let collection = args.value(0)?;
     let elements = args.elements(0)?;
@@ -174,6 +177,9 @@ fn coalesce_list(args: &Arguments<'_>) -> Result<Value> {
 
 /// The item of `all` at the index in the second argument. The index wraps around, and a negative
 /// one counts from the end.
+///
+/// Terraform 1.11 refuses a negative index into a tuple. That is recorded as a leniency, so that
+/// `try` can tell that its result depends on the version.
 fn element_at_wrapped_index<'t, T>(args: &Arguments<'_>, all: &'t [T]) -> Result<&'t T> {
     let index = args.integer(1)?;
     let length = all.len() as i64;

@@ -222,6 +222,10 @@ impl Function {
 
     /// Checks and prepares the `given` arguments, and runs the function. If an argument that it
     /// needs is unknown, or its file has yet to be written, returns an unknown value instead.
+    ///
+    /// `waits` means that the code is not run. The unknown result then has the declared type, or
+    /// none if an awaited argument has none. It gets the arguments' marks in either case. The
+    /// budget is charged for each argument and for the result.
     pub(crate) fn call(
         &self,
         given: &[Value],

@@ -22,6 +22,8 @@ pub(super) const FUNCTIONS: &[Function] = &[function(
 )
 .nullable()];
 
+/// `yamlencode(value)`. To give Terraform's bytes, the further lines of a top-level string are
+/// indented by two, and a top-level null, bool or number is followed by the end marker `...`.
 fn encode(args: &Arguments<'_>) -> Result<Value> {
     let value = args.value(0)?;
     let mut writer = YamlWriter {
@@ -132,6 +134,9 @@ impl YamlWriter<'_> {
     }
 
     /// Writes a string as a `|` block if it fits one, and otherwise in quotes.
+    ///
+    /// In the block's header, `2` states the indentation where the first line would hide it. `-`
+    /// means no final line break, and `+` keeps empty lines at the end.
     fn string(&mut self, text: &str, indent: usize) -> Result<()> {
         if !fits_a_block(text) {
             return self.quoted(text, Some(indent));
@@ -156,6 +161,9 @@ impl YamlWriter<'_> {
     }
 
     /// Writes a string in double quotes. With an `indent`, long lines are folded at spaces.
+    ///
+    /// A fold replaces a space. A second space after it is escaped, or it would be read as
+    /// indentation. Keys are written with `None`, since they must stay on one line.
     fn quoted(&mut self, text: &str, indent: Option<usize>) -> Result<()> {
         self.put('"');
         let mut characters = text.chars().peekable();

@@ -53,6 +53,10 @@ impl Decimal {
 
     /// The fewest digits that are nearer to the number than to its neighbours of the same
     /// precision.
+    ///
+    /// `lower`, `own` and `upper` are the digits of the lower halfway point, the number and the
+    /// upper halfway point, padded to one length. A halfway point itself reads back as this number
+    /// only if the mantissa is even at full precision, which is what `shift > 1` means.
     fn shortest(number: &Number) -> Self {
         if number.is_integer() && number.magnitude() <= number.precision as i64 {
             return Self::exact(number);

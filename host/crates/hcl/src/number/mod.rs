@@ -65,6 +65,9 @@ impl Number {
     }
 
     /// Computes `±dividend / divisor × 2^exponent`, rounded to `precision` bits.
+    ///
+    /// The dividend is shifted so that the integer quotient has at least two bits more than
+    /// `precision`. `divisor` must not be zero.
     fn quotient(
         negative: bool,
         dividend: &BigUint,

@@ -62,6 +62,10 @@ impl Parser<'_> {
     }
 
     /// Reads a template that starts at the offset `opening` as a flat list, and consumes its `end`.
+    ///
+    /// `strips` means that the last sequence ended with `~`, which trims the start of the next
+    /// text. `depth` counts the open directives, so that they count towards the nesting limit
+    /// although the list is flat.
     fn pieces(&mut self, opening: usize, end: TemplateEnd<'_>) -> Parsed<Pieces> {
         let opening = self.span_from(opening);
         let mut pieces = Pieces::new();
@@ -229,6 +233,8 @@ fn starts_sequence(text: &str) -> bool {
 
 /// Removes the indentation that all lines of a `<<-` heredoc share, ignoring blank lines. A line
 /// that `~` has joined to the previous one does not count.
+///
+/// A line that starts with `${` or `%{` has no indentation, so then nothing is removed.
 fn unindent(pieces: &mut Pieces) {
     let mut lines = Vec::new();
     let mut least = usize::MAX;

@@ -216,6 +216,10 @@ impl Constraint {
 
     /// Adds the missing optional attributes to `value`, at any depth. What does not fit the
     /// constraint is left for the conversion to report.
+    ///
+    /// A list or a map becomes a tuple or an object if its completed parts could differ in type,
+    /// and the conversion turns it back. Attributes that an object constraint does not declare are
+    /// dropped. The value keeps its marks.
     fn complete(&self, value: &Value, budget: &Budget) -> Result<Value> {
         budget.spend(1)?;
         let part = |index, part: &Value| {

@@ -116,6 +116,9 @@ fn convert_type_only(value: &Value, target: &Type, budget: &Budget) -> Result<Ty
 }
 
 /// Converts an unknown value. Keeps whether it can be null, and the bounds on its length.
+///
+/// A tuple or an object has as many elements as its type. In a set, equal elements merge, so the
+/// least length is at most 1.
 fn convert_unknown(value: &Value, target: &Type, budget: &Budget) -> Result<Value> {
     let known = value.bounds();
     let (min_length, max_length) = match value.ty() {

@@ -10,6 +10,9 @@ use crate::limits::Budget;
 
 /// Finds the type to which all of `types` can be converted. Returns `None` if there is no such
 /// type, or if the budget is used up.
+///
+/// `any` stands for an untyped null or unknown. Next to collections or structures of one kind, it
+/// makes the result `any`, whereas next to a primitive type it takes that type.
 pub(crate) fn unify(types: &[&Type], budget: &Budget) -> Option<Type> {
     budget.spend(types.len()).ok()?;
     let typed: Vec<&Type> = types

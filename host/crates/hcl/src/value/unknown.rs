@@ -90,6 +90,10 @@ impl Value {
     }
 
     /// An unknown value, or a known one if the refinement leaves no choice.
+    ///
+    /// A refinement is what is known about an unknown value. One that is not null becomes a number
+    /// if its bounds meet, or a list of unknown elements if its length is fixed. A set does so only
+    /// up to one element, since unknown elements may be equal, and a map only if it is empty.
     pub(crate) fn refined(ty: Type, refinement: Refinement) -> Self {
         let length = refinement
             .max_length

@@ -72,6 +72,9 @@ impl Snapshot {
 
     /// The completions for the identifier at `word`, which may be empty. Parses a copy of the file
     /// with [`ENDING`] added to the word, to find out what role the word has.
+    ///
+    /// If another field follows on the line, a comma is added too, so that the word and that
+    /// field's label parse as two declarations.
     fn complete_word(
         &self,
         context: &dyn Context,
@@ -274,6 +277,9 @@ impl<'a> CompletionList<'a> {
 
     /// Offers the fields that can still be set in the struct that `node` is unified into. `colon`
     /// is appended to the text of each item.
+    ///
+    /// Left out are the fields that are already written here, the made-up label at the cursor,
+    /// definitions, other packages' hidden fields, and attributes that only the provider sets.
     fn labels(&mut self, node: Node<'a>, colon: &str) {
         let vertex = self.graph.home(node);
 
@@ -450,6 +456,8 @@ impl<'a> CompletionList<'a> {
 
     /// The members of an enumeration, `true` and `false`, or the attributes that `ignore_changes`
     /// can name.
+    ///
+    /// Nothing is offered from a sensitive field, because its alternatives may be secrets.
     fn values(&mut self) {
         let vertex = self.graph.home(self.cursor);
         let mut values = self.ignorable(vertex).unwrap_or_default();

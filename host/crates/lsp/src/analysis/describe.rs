@@ -105,6 +105,9 @@ impl<'a> Graph<'a> {
 
     /// Describes a field that no schema covers. Infers its type, whether it is required, and
     /// whether it is deprecated from the way that it is declared.
+    ///
+    /// A field that is only a bare type, such as `name: string`, counts as required because it
+    /// needs a value. An empty `deprecation` means that the field is deprecated without a reason.
     fn describe_declared(
         &mut self,
         vertex: Vertex,
@@ -254,6 +257,9 @@ pub(super) fn is_shorthand(node: Node<'_>) -> bool {
 }
 
 /// The text of a field's value, if that is a type such as `*1 | int`, `[...string]` or `#Site`.
+///
+/// For `#Site & {…}`, only the first operand is shown. Returns `None` for a plain value, and for
+/// text that has a struct literal or several lines.
 fn written_type(field: Node<'_>) -> Option<&str> {
     let value = field.at(field.field()?.value);
     let is_type = |node: Node<'_>| match node.kind() {

@@ -653,7 +653,8 @@ impl<'a> Graph<'a> {
         }
     }
 
-    /// The parts and fields of a vertex, which is expanded on first use.
+    /// The parts and fields of a vertex. Empty content is stored before the expansion on first use,
+    /// so that a cycle sees what has been found so far instead of recursing.
     fn content(&mut self, vertex: Vertex) -> &mut VertexContent<'a> {
         if self.state(vertex).content.is_none() {
             // Expanding the parent may expand this vertex, if the parent embeds it.
@@ -734,8 +735,12 @@ impl<'a> Graph<'a> {
         }
     }
 
-    /// Adds a part to a vertex, and returns the environment inside the part. Returns `None` if
-    /// `seen` shows that the vertex already has the part.
+    /// Adds a part to a vertex (a field, an element, a package or an operand). Returns `None` if
+    /// `seen` already has the part, and otherwise the environment inside it, which is `Some(None)`
+    /// unless the part is a struct literal that needs a [`Frame`]. A part is identified by its
+    /// address, and a struct or list also by its frame (`usize::MAX` for none), since its
+    /// references mean other fields in each frame. `typed` repeats the parts that are neither
+    /// struct literals nor leaves.
     fn add_part(
         &mut self,
         vertex: Vertex,

@@ -139,6 +139,10 @@ fn is_label_variable(node: Node<'_>) -> bool {
 
 /// Finds a use of `name` in `tree` that could observe the struct's labels or members, unlike the
 /// selection of one field. Names are not resolved, which errs on the safe side.
+///
+/// Which uses are harmless depends on `reads`: an index cannot notice an extra member, and a `for`
+/// without a key variable cannot see labels. An entry of `$depends_on` or `replace_triggered_by` is
+/// always harmless.
 fn use_as_whole<'a>(tree: &'a Tree, name: &str, reads: Reads) -> Option<Node<'a>> {
     let harmless_operand = |node: Node<'_>| match node.kind() {
         Kind::Select { operand, .. } => Some(*operand),

@@ -163,6 +163,9 @@ impl Lowering {
 
     /// Lowers a field with its label, aliases and value. `above` is the documentation that the
     /// field inherits in `a: b: 1`.
+    ///
+    /// The order of the nodes matters: `Snapshot::label_reader` looks for a label's variables
+    /// between the field's id and that of its value.
     fn field(&mut self, parent: Id, field: &ast::Field, above: &str) -> Id {
         let id = self.add(field.span, Some(parent), Kind::Other);
         let outer = self.scope;
@@ -292,6 +295,9 @@ impl Lowering {
     }
 
     /// Lowers a clause of a comprehension, and opens a scope if the clause binds variables.
+    ///
+    /// The caller closes the scope. The key of a `for` must be added directly before its value
+    /// variable, because `use_as_whole` finds the key at the preceding id.
     fn clause(&mut self, clause: &Clause) {
         let (name, value) = match clause {
             Clause::For(clause) => {
@@ -341,6 +347,9 @@ impl Lowering {
             .collect()
     }
 
+    /// Lowers an expression, and returns the id of its node. `parent` is the node that it is
+    /// unified into, and `None` for an operand. Beyond the depth limit, the node stays
+    /// [`Kind::Other`] and the tree is marked as having errors, which makes a rename refuse.
     fn expression(&mut self, expression: &Expression, parent: Option<Id>) -> Id {
         let id = self.add(expression.span(), parent, Kind::Other);
         // The parser's limit on depth does not count the links of a chain.
@@ -411,6 +420,8 @@ impl Lowering {
         Kind::Other
     }
 
+    /// Lowers a list literal. `rest` is its final `...`, and `fixed` counts the elements before the
+    /// first comprehension, which are the only ones whose indexes are known.
     fn list(&mut self, id: Id, list: &ast::List) -> Kind {
         let mut elements = self.parts(id, &list.elements);
         let rest =

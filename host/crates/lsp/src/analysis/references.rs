@@ -89,6 +89,9 @@ impl Snapshot {
     }
 
     /// The field at a position, in a form that other packages can be searched for.
+    ///
+    /// Only the labels that are written at the field's own place identify it, and not those that it
+    /// inherits from a definition or a pattern. Returns `None` for a variable.
     pub(crate) fn exported(
         &self,
         context: &dyn Context,
@@ -198,6 +201,10 @@ impl<'a> Graph<'a> {
     }
 
     /// The path of a field whose label is written at that path, or the reason why there is none.
+    ///
+    /// A declaration in a file with a relative path is built in or generated, and counts as part of
+    /// a schema. The home of a declaration is the vertex in which it is written, which differs from
+    /// `vertex` if the field comes from a definition or a pattern.
     fn declared_path(&mut self, vertex: Vertex) -> Result<Vec<Segment>, NoPath> {
         let declarations = self.declarations(vertex);
         if self.schema_facts(vertex).is_some()
@@ -255,6 +262,9 @@ impl<'a> ReferenceSearch<'a> {
 
     /// Whether a name also stands for other fields, or `None` if it does not stand for the subject
     /// at all.
+    ///
+    /// Two fields are related, and give `Some(true)`, if a declaration that is written in one also
+    /// applies to the other, as a field of a definition does in each use of that definition.
     fn is_shared(&mut self, graph: &mut Graph<'a>, node: Node<'a>) -> Option<bool> {
         match (self.subject, graph.subject(node)?) {
             (subject, found) if subject == found => Some(false),

@@ -43,6 +43,9 @@ impl Insertions {
 }
 
 /// Parses a text, and repairs it first if it has errors. The line at `cursor` is never blanked.
+///
+/// Missing pieces are inserted once. Lines with errors are then blanked only until the parser no
+/// longer gives up, so the result may still have errors.
 pub(super) fn parse(text: &Arc<str>, cursor: Option<usize>) -> Repaired {
     let Parsed { file, diagnostics } = parse_text(text.clone());
     if diagnostics.is_empty() {
@@ -131,6 +134,8 @@ fn line_around(text: &str, offset: usize) -> Range<usize> {
 }
 
 /// Replaces a line with spaces, apart from the brackets that pair with those on other lines.
+///
+/// The line must keep its length in bytes, so that offsets still map back to the original text.
 fn blank(text: &mut String, line: Range<usize>) {
     let Some(old) = text.get(line.clone()) else {
         return;
@@ -331,6 +336,10 @@ impl RepairScan {
 
     /// Finishes whatever the indentation of a new line shows to have ended. `first` is the kind of
     /// the line's first token.
+    ///
+    /// A bracket has ended if the line is indented less than the bracket's own line, or equally
+    /// without closing it. That guess is made only while the file has more opening than closing
+    /// brackets, and never for a bracket that [`paired`] has matched.
     fn start_line(&mut self, first: TokenKind, indent: usize) {
         if indent <= self.indent || self.last.kind == TokenKind::Period {
             self.finish_operand();

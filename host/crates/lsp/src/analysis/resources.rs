@@ -13,7 +13,9 @@ use super::{Context, Snapshot};
 const MOST_VERTICES: usize = 20_000;
 
 impl Snapshot {
-    /// Every condition and every alternative counts, also in definitions and imported packages.
+    /// Whether the field at `path`, or anything inside it, could be a resource. Every condition and
+    /// every alternative counts, also in definitions and imported packages. Reaching a limit gives
+    /// true, because a wrong false would let a rename destroy objects.
     pub(crate) fn may_hold_resources(&self, context: &dyn Context, path: &[Segment]) -> bool {
         let packages = PackageArena::new();
         let mut graph = Graph::new(self, context, &packages);
@@ -55,6 +57,9 @@ fn is_managed(graph: &mut Graph<'_>, vertex: Vertex) -> bool {
 }
 
 /// The complete references in an expression: `a.b`, but not its `a`.
+///
+/// Nodes are stored parents first, so those of the expression follow it directly and are recognised
+/// by their offsets.
 fn references_in(expression: Node<'_>) -> impl Iterator<Item = Node<'_>> {
     let inside = (expression.id + 1..expression.tree.nodes.len())
         .map(move |id| expression.at(id))

@@ -121,6 +121,9 @@ pub(super) struct Member<'a> {
 
 impl<'a> Shape<'a> {
     /// Equal for shapes of the same part of a schema.
+    ///
+    /// The first number is an address in the schema. The second only tells apart the variants that
+    /// can share an address, so each variant needs its own.
     pub(super) fn identity(&self) -> (usize, usize) {
         fn address<T>(value: &T) -> usize {
             std::ptr::from_ref(value).addr()
@@ -556,6 +559,8 @@ impl<'a> Object<'a> {
         }
     }
 
+    /// Describes a nested block of this object. A `max_items` of 0 means no limit. The limit is
+    /// also left out if the block is written with another nesting than the schema declares.
     fn nested_block(&self, name: &str, nested_block: &'a NestedBlock) -> Member<'a> {
         let NestedBlock {
             nesting,

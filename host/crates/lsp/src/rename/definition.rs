@@ -58,6 +58,10 @@ impl Rename<'_> {
 }
 
 /// The old and the new address of the field in each use of the definition.
+///
+/// Each address that the rename has removed is searched for a prefix that ends in the old label,
+/// and whose renaming gives an address that exists afterwards. An address without such a prefix is
+/// left out, which makes `effects::check` refuse the rename.
 fn uses(
     [before, after]: [&Declarations; 2],
     path: &[Segment],

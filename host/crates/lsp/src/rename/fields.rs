@@ -138,6 +138,9 @@ impl FieldSearch<'_> {
 
     /// Records a field if it is a `$from` or declares the target, and descends into it if it is
     /// above, at or below the target. Optional and required fields are skipped.
+    ///
+    /// `around.address` is `None` at the top of a file. A field with a computed label or a pattern
+    /// has no address and is skipped too.
     fn field(&mut self, field: &Field, around: &Surroundings) {
         if field.constraint.is_some() {
             return;

@@ -251,6 +251,9 @@ impl<'v> Rename<'v> {
 
     /// Checks that, after `edits`, the new name stands for the same field or variable in all of its
     /// places, and in no others.
+    ///
+    /// The references are searched again in the edited text, and must start at exactly the shifted
+    /// offsets of the old ones. A name that captures or is captured by another changes that list.
     fn check_bindings(&self, edits: &RenameEdits) -> Result<(), Refusal> {
         let edited = Snapshot::new(
             self.view
@@ -283,6 +286,9 @@ impl<'v> Rename<'v> {
     }
 
     /// Adds the `$from` fields, and checks that every object is kept as it is.
+    ///
+    /// A target without an address gets no `$from`. The check still runs, because a resource may
+    /// depend on the target's name.
     fn keep_objects(&self, name: &NewName, edits: &mut RenameEdits) -> Result<(), Refusal> {
         let stages = self.stages()?;
         let addresses = self
@@ -304,6 +310,9 @@ impl<'v> Rename<'v> {
     /// Evaluates each stage with `edits` applied, and refuses if anything but the names would
     /// change. `renamed` gives the old and new addresses from a stage's declarations before and
     /// after.
+    ///
+    /// A stage is one set of tags with what the root declares under them. The first stage must be
+    /// that of the editor's own tags, which messages do not name.
     fn check_effects(
         &self,
         stages: &[(Preview, Declarations)],
@@ -361,6 +370,10 @@ impl<'v> Rename<'v> {
     /// Whether the field at `address` needs a `$from`, as a managed resource or a group does.
     /// Refuses if the field may have resources that no stage shows, or if a group cannot take a
     /// `$from`.
+    ///
+    /// A stage is one set of tags with what the root declares under them. `is_body` means that a
+    /// resource, a data source or the like is declared at exactly this address, whereas a group
+    /// only has some below it.
     fn needs_move(
         &self,
         address: &Address,

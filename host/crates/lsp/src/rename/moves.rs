@@ -18,6 +18,9 @@ use super::fields::{DEFINITION, MoveFields, Shorthand, WrittenField, range, stru
 
 /// Adds the edits that record a move from `old` to `new`: rewrites each `$from` at or below `old`,
 /// and gives the field one if it has none. Fails if a relevant `$from` is not a literal.
+///
+/// Each value lists the address before this rename and then the earlier ones, without the address
+/// after the rename, so that renaming back does not make a field its own predecessor.
 pub(super) fn write(
     fields: &MoveFields,
     old: &Address,
@@ -50,6 +53,9 @@ pub(super) fn write(
 }
 
 /// Like [`write`], for a field of a definition.
+///
+/// The addresses have the form `./label`. A `$from` further down stays as it is, which is only
+/// right if it is relative too.
 pub(super) fn write_relative(
     fields: &MoveFields,
     old: &Address,
@@ -93,6 +99,10 @@ fn value<'a>(addresses: impl Iterator<Item = &'a str>) -> String {
 
 /// Gives the field at `old` a `$from` under every condition under which it exists. One
 /// unconditional declaration suffices; otherwise each declaration needs its own.
+///
+/// Of several unconditional declarations, one such as `#Type & {…}` is preferred to a plain struct,
+/// and then one that has braces. An existing `$from` counts if it is unconditional, or inside the
+/// declaration without a further condition.
 fn insert_where_missing(
     fields: &MoveFields,
     old: &Address,
@@ -187,6 +197,9 @@ fn braces(declaration: &WrittenField) -> Option<usize> {
 
 /// Adds a `$from` as the first field between the braces of a declaration. If it has none, another
 /// declaration follows it.
+///
+/// That other declaration repeats as many labels of the new `address` as the shorthand `a: b: …`
+/// has. The field gets its own line if only a comma or a comment follows the insertion point.
 fn insert(declaration: &WrittenField, address: &Address, value: &str, edits: &mut RenameEdits) {
     let text = &*declaration.text;
     let Shorthand { outermost, labels } = &declaration.shorthand;

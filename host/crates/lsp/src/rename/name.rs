@@ -19,6 +19,10 @@ pub(super) struct NewName {
 
 impl NewName {
     /// Accepts a name with or without quotes. A field has to stay regular, hidden or a definition.
+    ///
+    /// Only a regular field can have a name that needs quotes. One whose name starts with `_` or
+    /// `#` is already quoted, so its prefix means nothing and may change. A variable may change its
+    /// prefix too.
     pub(super) fn parse(target: &Target, given: &str) -> Result<Self, String> {
         let given = given.trim();
         let text = literal::plain_string(given).unwrap_or_else(|| given.to_owned());

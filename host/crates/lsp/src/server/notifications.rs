@@ -88,6 +88,9 @@ impl<W: Write> Server<W> {
     }
 
     /// Notes that a change of a document may have been missed. Without a path, it could be any.
+    ///
+    /// The document is then out of step: it gets no edits until the editor sends its whole text
+    /// again. The user is told only the first time.
     pub(super) fn lose_track(&mut self, path: Option<PathBuf>) -> io::Result<()> {
         let documents = &mut self.workspace.documents;
         let mut paths = path.map_or_else(

@@ -147,6 +147,9 @@ fn unzip(file: &File, target: &mut UnpackTarget<'_>) -> io::Result<()> {
 }
 
 /// Unpacks a tar archive, with or without gzip, and limits how much is read besides its files.
+///
+/// The allowance is renewed for each entry, to its size plus [`MAX_HEADERS`] for whatever precedes
+/// the next one. Every entry that is not a directory, including a link, becomes a regular file.
 fn untar(file: &File, target: &mut UnpackTarget<'_>) -> io::Result<()> {
     let mut file = BufReader::new(file);
     let stream: Box<dyn Read> = if file.fill_buf()?.starts_with(&[0x1f, 0x8b]) {
@@ -209,6 +212,9 @@ struct UnpackTarget<'d> {
 impl UnpackTarget<'_> {
     /// Adds a file or, without contents, a directory. A later file replaces an earlier one of the
     /// same name. As in Terraform, an absolute name starts at the top of the archive.
+    ///
+    /// At most one byte more than the size limit is written, which is enough for the final check to
+    /// fail. That failure must end the unpacking, because the next subtraction would underflow.
     fn add(&mut self, name: &Path, mode: u32, contents: Option<impl Read>) -> io::Result<()> {
         let name = name.strip_prefix("/").unwrap_or(name);
         if !name

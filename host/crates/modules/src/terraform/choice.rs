@@ -67,7 +67,9 @@ impl InstallOptions {
 }
 
 impl<'c> VersionChoice<'c> {
-    /// Chooses the call's files, in the order of preference that the module's guide describes.
+    /// Chooses the call's files: its pin (its entry in `pravo.lock`) while that fits, or else what
+    /// Terraform has installed, or else the newest version. An upgrade takes the newest version,
+    /// and falls back on Terraform's copy only for a source that pravo cannot download.
     pub fn make(&mut self) -> Result<VerifiedPackage, Diagnostic> {
         if self.options.upgrade {
             return match (self.newest(), self.of_terraform()) {
@@ -154,6 +156,9 @@ impl<'c> VersionChoice<'c> {
     }
 
     /// Finds the files of a pin on this machine, or else downloads them.
+    ///
+    /// A pin is an entry of `pravo.lock`, with the hash of the module's files. `review` is set for
+    /// a pull request, whose copies on disk are used only if the target branch has the same pin.
     fn pinned(&mut self, pin: &LockedTree) -> Result<VerifiedPackage, Diagnostic> {
         if let Some(files) = self.packages.iter().find(|files| files.pin.is_same(pin)) {
             return Ok(files.clone());
@@ -209,6 +214,10 @@ impl<'c> VersionChoice<'c> {
 
     /// Pins what Terraform has installed. The list of files comes from the most complete copy that
     /// agrees with it.
+    ///
+    /// Terraform leaves out hidden files when it copies a module for a second call, so another
+    /// call's copy may be more complete than `chosen`. `chosen` is verified against the list in any
+    /// case.
     fn adopt(&self, chosen: &Mirrored) -> Result<VerifiedPackage, Diagnostic> {
         let version = chosen.version.as_ref();
         if let Some(files) = self

@@ -160,6 +160,10 @@ impl Directory {
 
     /// Moves a directory or a link into the place of a call. Returns where the previous contents
     /// are now, unless they were pravo's.
+    ///
+    /// Contents are pravo's only if their record has a `pravo_hash`. Anything else is moved to
+    /// `modules.replaced` instead of being deleted, since somebody may have edited it. The caller
+    /// must set the new record.
     pub fn replace(&mut self, key: &str, new: &Path) -> Result<Option<PathBuf>, Diagnostic> {
         let Location { root, written } = self.location.clone();
         let top = root.join(&written).join(key);
@@ -198,6 +202,9 @@ impl Directory {
 
     /// Removes a record, and those of the modules that it calls by a path. Terraform would go on
     /// looking for them in the old place.
+    ///
+    /// The keys of nested calls start with `key.`, and `/` is the character after `.`, so the range
+    /// covers exactly those.
     fn forget(&mut self, key: &str) -> Option<Record> {
         self.is_saved = false;
         self.records

@@ -194,6 +194,9 @@ impl Downloader {
 
     /// Checks a repository out into the staging directory. Returns the commit, and whether it came
     /// from a branch.
+    ///
+    /// `is_reviewed` is false for a pull request unless its target branch has the same pin.
+    /// Submodules and large files, which may be on any host, are then not fetched.
     fn check_out(
         &self,
         order: &DownloadOrder<'_>,

@@ -433,6 +433,9 @@ impl<'g> Git<'g> {
 
     /// The object that `reference` stands for, and whether the reference is a branch. A branch
     /// resolves to the `pinned` commit if there is one.
+    ///
+    /// Without a reference, the remote's `HEAD` is used, and counts as a branch. A tag takes
+    /// precedence over a branch of the same name, and both over an abbreviated commit.
     fn resolve(
         &self,
         reference: Option<&str>,
@@ -506,6 +509,10 @@ impl<'g> Git<'g> {
 
     /// Checks the size of a commit's files before they are written, and returns whether it has
     /// submodules.
+    ///
+    /// The fourth column of `ls-tree -l` is a file's size, and mode 160000 marks a submodule. Such
+    /// entries count only if the commit has a `.gitmodules` at its top, since Git cannot fetch them
+    /// otherwise.
     fn inspect(&self, commit: &str) -> Result<bool, String> {
         let mut size = 0_u64;
         let mut has_submodules = false;
@@ -582,6 +589,9 @@ impl<'g> Git<'g> {
 }
 
 /// Runs a Git command, and returns what it prints. The error includes the start of its stderr.
+///
+/// Stderr goes to a temporary file, so that Git cannot block on a full pipe while stdout is read.
+/// Git is killed if it prints more than [`MAX_OUTPUT`].
 fn output(command: &mut Command) -> Result<String, String> {
     let mut run = || -> io::Result<_> {
         let mut complaints = tempfile::tempfile()?;

@@ -169,6 +169,10 @@ impl Installer {
 
     /// Chooses the files for a call, puts them in the call's directory, and records them in
     /// `state`.
+    ///
+    /// Callers must be installed before the modules that they call. `check_caller` looks them up,
+    /// and a call whose caller got a new copy (is in `renewed`) does not keep its own either, as in
+    /// Terraform.
     fn install(
         &self,
         call: &ModuleCall<'_>,
@@ -274,6 +278,10 @@ impl Installer {
     /// Makes sure that the call's directory has `files`, and returns its path. A differing copy
     /// that Terraform has installed is an error unless `placing` allows replacing it. Adds the
     /// number of bytes written to `copied`.
+    ///
+    /// `difference` is `None` if the directory already has the files. Its text is only shown for a
+    /// conflict, so it is empty where the copy is replaced anyway. An intact copy of Terraform's
+    /// keeps its record, and so does not become pravo's to delete.
     fn place(
         &self,
         call: &ModuleCall<'_>,

@@ -219,6 +219,10 @@ impl Listing {
     }
 
     /// Checks that a directory has these files. The error describes the first difference.
+    ///
+    /// Hidden files may be missing only if all of them are, as in Terraform's copy for a second
+    /// call. Extra files are allowed unless they are code. `stamps` may skip the hashing if the
+    /// files' metadata is unchanged since an earlier check.
     pub fn verify(&self, top: &Path, stamps: &Stamps) -> Result<(), String> {
         let listed = SystemTime::now();
         let found = self.find(top)?;
@@ -301,6 +305,9 @@ impl Listing {
 
     /// Finds a subdirectory, in which a pattern such as `net-*` stands for the only directory that
     /// matches it. The error completes a sentence about the module.
+    ///
+    /// The list has nothing below a link, so the rest of a path through one is accepted unchecked.
+    /// Links are known to stay inside the module.
     pub fn directory(&self, pattern: &str) -> Result<String, String> {
         let missing = || {
             format!(
@@ -429,6 +436,9 @@ fn read_entry(top: &Path, path: &str, metadata: &Metadata) -> Result<Entry, Stri
 
 /// Whether a link never leaves `top` on the way to its target, which need not exist. So it means
 /// the same wherever `top` is.
+///
+/// `pending` holds the components still to be resolved, with the next one last. A path into `.git`
+/// counts as leaving, because the hash does not cover those files.
 fn stays_inside(top: &Path, link: &str) -> bool {
     let mut current = PathBuf::new();
     let mut links = 0;

@@ -322,6 +322,10 @@ fn in_bucket(text: &str) -> Option<(&'static str, String)> {
 }
 
 /// Classifies a URL as an archive, a local directory, or a redirection to the real source.
+///
+/// The parameter `archive` overrides the path's extension, and `archive=false` says that the URL is
+/// no archive. It and `checksum` are removed from the URL, because they are not meant for the
+/// server.
 fn of_url(text: &str) -> Result<Package, String> {
     let mut url = Url::parse(text).map_err(|error| format!("its URL is malformed: {error}"))?;
     if !matches!(url.scheme(), "http" | "https" | "file") {

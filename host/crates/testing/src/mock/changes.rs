@@ -85,6 +85,10 @@ fn diff_object(
 
 /// Adds the differences between two collections of nested objects to `found`. `at` is the position
 /// of the collection.
+///
+/// List elements are paired by index and map entries by key, with null for a missing side. In a
+/// set, the elements without a counterpart are paired in order. The binary search relies on sets
+/// being sorted.
 fn diff_nested(
     nesting: Nesting,
     shape: Shape<'_>,
@@ -206,6 +210,9 @@ fn covers(outer: &str, inner: &str) -> bool {
 impl ReplacementRules {
     /// Whether a change to the attribute `name` forces a replacement, if that is known. The longest
     /// rule that covers the name decides.
+    ///
+    /// `replaces` wins a tie, and `*` in `updates` applies only if no other rule does. `None` makes
+    /// the change uncertain.
     pub(super) fn replaces(&self, name: &str) -> Option<bool> {
         // A change is only reported as a whole if its parts cannot be compared, so any of them may
         // differ.

@@ -136,6 +136,10 @@ pub(super) fn is_kept(object: &Value) -> bool {
 
 /// Adds the computed attributes `id`, `object` and `contains` to `config`. `seed` is `None` in a
 /// plan.
+///
+/// The namespace comes from the manifest, the existing object or the provider, in that order.
+/// `object` is the manifest merged over the test's values and the made-up metadata. `contains` is
+/// the pattern for the IDs that are deleted with this object, or null.
 pub(super) fn complete(
     mock: &MockType<'_>,
     prior: &Value,
@@ -205,6 +209,10 @@ pub(super) fn complete(
 
 /// The paths of the fields in which the configured manifest names, or may name, another object than
 /// `prior`. Such a change is a replacement.
+///
+/// An unknown namespace counts as unchanged. Another unknown field counts as changed, unless the
+/// whole manifest is unknown or a replacement would lose data. Of `apiVersion`, only the group
+/// matters.
 pub(super) fn renamed(prior: &Value, config: &Value) -> Vec<Path> {
     let old = prior.attribute("object");
     let new = config.attribute("manifest");
@@ -233,6 +241,9 @@ pub(super) fn renamed(prior: &Value, config: &Value) -> Vec<Path> {
 
 /// Adds to `rules` which fields the API server can change in place, and which it cannot, for the
 /// common built-in kinds.
+///
+/// A field that neither list covers stays uncertain. All of `apiVersion`, `kind` and `metadata` are
+/// listed as updates, because [`renamed`] decides when they name another object.
 pub(super) fn add_rules(rules: &mut ReplacementRules, prior: &Value, config: &Value) {
     const CONTENT: &[&str] = &["data", "binaryData", "stringData", "immutable"];
     let manifest = prior.attribute("manifest");

@@ -78,6 +78,9 @@ type Fill<'f> = &'f dyn Fn(&ComputedSlot<'_>) -> Option<Value>;
 
 /// Copies `object`, and lets `fill` replace each computed attribute, including those of nested
 /// objects. `path` is the object's dotted path, and `given` holds the test's values for it.
+///
+/// `fill` returns `None` to keep a value. A nested object's seed depends on its known content and
+/// not on its position, so its made-up values survive a reordering.
 pub(super) fn rewrite(
     shape: Shape<'_>,
     object: &Value,

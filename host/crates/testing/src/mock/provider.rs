@@ -153,6 +153,10 @@ impl MockProvider {
     }
 
     /// Plans one object, and notes in the session whether its change might be a replacement.
+    ///
+    /// A change is uncertain if nothing forces a replacement and no rule covers some changed
+    /// attribute. An earlier note for the address is removed first, because only its latest plan
+    /// counts.
     fn plan_one(&self, type_name: &str, request: &PlanRequest) -> Answer<PlannedObject> {
         let call = self.begin(TypeSection::Resources, type_name, "plan")?;
         let imported = self.mocks.session().imported.get(&call.address).cloned();
@@ -179,6 +183,9 @@ impl MockProvider {
     }
 
     /// Creates, updates or deletes one object, and makes up the values that its plan left unknown.
+    ///
+    /// A null `planned` means a deletion, and a null `prior` a creation. Only a creation advances
+    /// the seed, so a replaced object gets new values.
     fn apply_one(
         &self,
         type_name: &str,
@@ -226,6 +233,9 @@ impl MockProvider {
 
     /// Makes up an imported object from the test's `imported` values and from `key`, which holds
     /// the attributes that the ID or the identity gives.
+    ///
+    /// What is known before values are made up is kept in the session, so that the plan that
+    /// follows does not replace the object over a made-up attribute.
     fn import_one(&self, type_name: &str, key: &Value) -> Answer<CurrentObject> {
         let MockCall {
             address,

@@ -212,6 +212,9 @@ impl MockOverride {
 }
 
 /// Merges the fields of `other` into a struct, at every depth.
+///
+/// A value that is not a struct, including a list or a null field, replaces the one in `value`. If
+/// `other` itself is null or has no fields, nothing changes.
 pub(super) fn merge(value: &mut Value, other: &Value) {
     for (name, other) in other.as_map().into_iter().flatten() {
         if value.as_map().is_none() {

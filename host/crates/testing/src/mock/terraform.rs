@@ -88,6 +88,9 @@ impl TerraformMock {
         }
     }
 
+    /// Plans as Terraform's mock does. A null configuration is a deletion, and an update keeps the
+    /// proposed value. The computed attributes of a new object are unknown, unless the test asks
+    /// for their values during the plan.
     fn plan_one(
         &self,
         type_name: &str,
@@ -118,6 +121,9 @@ impl TerraformMock {
 
 /// Converts the value that the test gives to the type `kind`, and makes up what is missing. Returns
 /// `None` if the given value does not fit the type.
+///
+/// `given` is `None` if the test says nothing, which gives Terraform's default for the type. An
+/// explicit null stays null.
 fn complete(given: Option<&Value>, kind: &Type, seed: Seed) -> Option<Value> {
     let elements = |given: &[Value], kinds: &mut dyn Iterator<Item = &Type>| {
         let typed = given.iter().zip(kinds).enumerate();

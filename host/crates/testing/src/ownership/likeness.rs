@@ -20,6 +20,11 @@ const SEPARATORS: &[char] = &['/', '.', ':', ',', '|', '@'];
 /// How sure it is that `object` and `known`, which have the same type, are the same object. Returns
 /// `None` if they differ. The configuration of `object` must be complete, so that whatever is
 /// unknown in it is up to the service.
+///
+/// The evidence is tried from the strongest to the weakest: a declared identity, a Kubernetes
+/// manifest, a file's name, a link's arguments, and the parts of the ID. A wrong match only costs a
+/// test, whereas a missed one lets it destroy a real object. Objects that exist only in a state
+/// never match.
 pub(super) fn compare(
     schema: &ResourceSchema,
     storage: Storage,

@@ -12,6 +12,10 @@ pub(super) struct LinkObject(BTreeMap<String, Vec<Value>>);
 impl LinkObject {
     /// Views `object` as a link. Returns `None` if the service adds anything to the object, if the
     /// object has nested blocks, or if fewer than two of its arguments are required or set.
+    ///
+    /// A link is an object that consists only of its arguments, such as the attachment of a policy
+    /// to a role. Names lose their final `s`, so that `role` and `roles` compare alike. An unknown
+    /// value is kept, because it may match anything.
     pub(super) fn of(shape: Shape<'_>, object: &Value) -> Option<Self> {
         let arguments = || shape.attributes().filter(|(name, _)| *name != "id");
         let is_link = arguments()

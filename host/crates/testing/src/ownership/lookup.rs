@@ -14,6 +14,9 @@ use super::names;
 
 /// Looks for an existing object that has the name of the planned one, and returns its attributes.
 /// `placed_by` are the attributes that override the location of the provider.
+///
+/// `None` does not prove that there is no such object, because a failed lookup looks the same. If a
+/// listed key is taken, the planned value stands in for the existing object.
 pub(super) async fn find(
     provider: &dyn Provider,
     subject: &NewObject<'_>,
@@ -178,6 +181,9 @@ fn successful<T>(reply: Reply<T>) -> Option<T> {
 
 /// The configuration of a data source that looks for the planned object by the attribute
 /// `named_by`.
+///
+/// Returns `None` if the data source requires an argument for which the planned object has no
+/// string, or does not take `named_by`.
 fn arguments(block: &Block, named_by: &str, placed_by: &[&str], planned: &Value) -> Option<Value> {
     let mut arguments = Vec::new();
     for (name, attribute) in &block.attributes {

@@ -69,6 +69,9 @@ impl Ownership {
 
     /// The recorded object that is most likely the same as `object`: the certainty, and the
     /// description of its record.
+    ///
+    /// A match is only as certain as the weaker of its name and its location. A merely possible
+    /// match is ignored if the test promises unique names.
     fn best_match(
         &self,
         type_name: &str,
@@ -105,6 +108,9 @@ impl CreateGuard for Ownership {
     }
 
     /// Refuses a create whose object another state manages, or which the provider reports to exist.
+    ///
+    /// Only a create that the provider was asked about is added to `created`. That list keeps the
+    /// test's own earlier objects from being taken for somebody else's.
     async fn check(
         &self,
         providers: &dyn Providers,

@@ -106,6 +106,9 @@ pub(crate) struct FileRun<'a> {
 impl FileRun<'_> {
     /// Executes the file's runs in order, and reports each as it ends. A failed clean-up is
     /// reported last, without a name.
+    ///
+    /// A false assertion fails only its own run, whereas an error skips all later ones. A file that
+    /// creates real objects holds the suite's lock for them until its clean-up has ended.
     pub(crate) async fn run(&self, report: &mut dyn FnMut(TestReport)) {
         let needs = self.needs();
         let _turn = if needs.creates_objects {

@@ -31,6 +31,10 @@ type Errors = Vec<Error>;
 impl RunStep<'_> {
     /// Executes the run, and returns its outputs. An assertion that is false goes into `report`,
     /// and is no error.
+    ///
+    /// An expected failure among the errors stops the run (`is_stopped`). Its outputs are then
+    /// empty, unless it has assertions to evaluate. A failed `check` block that is not expected
+    /// fails the run like a false assertion.
     pub(super) async fn run(&self, report: &mut TestReport) -> Result<Entries, Errors> {
         let workspace = self.open(&self.inputs).map_err(|error| vec![error])?;
         let test = workspace.root().test_run().cloned().ok_or_else(|| {

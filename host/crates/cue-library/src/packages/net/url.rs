@@ -46,6 +46,9 @@ fn hex_digit(byte: Option<&u8>) -> Option<u8> {
 }
 
 /// Percent-decodes a URL component.
+///
+/// As in Go, a host may escape only `%` and bytes beyond ASCII, and a zone only `%`, a space and
+/// what a host may have unescaped. Bytes that are not UTF-8 become U+FFFD.
 pub(super) fn unescape(text: &str, part: UrlComponent) -> Result<String> {
     let bytes = text.as_bytes();
     let mut out = Vec::with_capacity(bytes.len());

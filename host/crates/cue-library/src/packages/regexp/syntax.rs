@@ -161,6 +161,10 @@ impl<'p> Translator<'p> {
     }
 
     /// Translates the next item of the pattern, which is not a repetition operator.
+    ///
+    /// `self.operand` is the product of the repeat counts in the previous item, or `None` if
+    /// nothing can be repeated. The group keeps the highest such product. Each of `specials` is
+    /// Go's spelling, the crate's, and the one flag that is applied to it.
     fn token(&mut self) -> Result<()> {
         self.level.repetitions = self.level.repetitions.max(self.operand.unwrap_or(1));
         let specials = [
@@ -201,6 +205,10 @@ impl<'p> Translator<'p> {
 
     /// Translates what follows a `(`: the start of a group, or flags for the current group as in
     /// `(?i)`.
+    ///
+    /// Flags are never written at this point: `atom` applies them to each item. A name that the
+    /// crate would refuse, because it repeats or starts with a digit, is left out of the pattern
+    /// and kept only in `names`.
     fn group(&mut self) -> Result<()> {
         let enclosing = self.level;
         if self.eat("?P<") || self.eat("?<") {

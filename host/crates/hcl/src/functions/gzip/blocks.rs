@@ -96,6 +96,10 @@ impl BlockEncoding {
     }
 
     /// The given codes, with a header that describes them as in RFC 1951, section 3.2.7.
+    ///
+    /// The header has the block type, the numbers of lengths in each of the three codes, the
+    /// three-bit lengths of the header's own code without trailing zeros, and then the compressed
+    /// lengths. Each field is a value and its number of bits.
     fn dynamic(main: HuffmanCode, distances: HuffmanCode) -> Self {
         let runs = run_lengths(&[&main.lengths[..], &distances.lengths].concat());
         let code = HuffmanCode::optimal(&count(runs.iter().copied()), 7);
@@ -121,6 +125,10 @@ impl BlockEncoding {
 
 /// Compresses the code lengths for a header. Symbol 16 repeats the previous length, and 17 and 18
 /// stand for short and long runs of zeros.
+///
+/// `least` is the shortest run that a symbol stands for, and `width` the number of extra bits that
+/// add to it (RFC 1951, section 3.2.7). Symbol 16 cannot start a run. The choices must stay Go's,
+/// because other bytes could replace an object.
 fn run_lengths(lengths: &[usize]) -> Vec<Symbol> {
     let mut symbols = Vec::new();
     for run in lengths.chunk_by(usize::eq) {
@@ -174,6 +182,10 @@ impl BitWriter {
 
     /// Writes `pieces` as one block in the shortest encoding. `text` is what they stand for, if the
     /// block may be stored uncompressed.
+    ///
+    /// A stored block holds at most 65,535 bytes and has 5 more as its header. In a tie, the fixed
+    /// codes win over the dynamic ones, and both over storing. Another choice would change the
+    /// bytes, which must be Terraform's.
     pub(super) fn block(&mut self, pieces: &[Piece], text: Option<&[u8]>) {
         let mut symbols: Vec<_> = pieces.iter().copied().map(Symbol::of).collect();
         symbols.push((Symbol::plain(END_OF_BLOCK), None));

@@ -31,6 +31,10 @@ impl Piece {
 
 /// Divides `text` into blocks, and calls `emit` with the pieces of each. The second argument is the
 /// block's text, if Go's compressor would still have it to store uncompressed.
+///
+/// A copy that is shorter than [`CONVINCING`] gives way to a longer one at the next byte, which
+/// `ahead` keeps for the next round. Every decision mirrors Go's, because other bytes could replace
+/// an object.
 pub(super) fn for_each_block(text: &[u8], mut emit: impl FnMut(&[Piece], Option<&[u8]>)) {
     let finder = MatchFinder::new(text);
     let mut pieces = Vec::new();

@@ -34,6 +34,9 @@ pub(super) const FUNCTIONS: &[Function] = &[function(
 
 /// `base64gzip(text)`. The host may choose the bytes of another compressor, if objects already hold
 /// them.
+///
+/// The text is compressed twice, as Go does and as earlier releases of pravo did, so that
+/// `corrected` can keep the earlier bytes for objects that were made from them.
 fn compress(args: &Arguments<'_>) -> Result<Value> {
     let text = args.text(0)?.as_bytes();
     args.budget().spend(1000 + text.len())?;

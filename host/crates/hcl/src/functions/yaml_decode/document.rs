@@ -150,6 +150,9 @@ impl<'r> DocumentReader<'r> {
     }
 
     /// Reads an alias, a collection or a scalar, and remembers the value under its anchor.
+    ///
+    /// `self.open` has an entry for each unfinished node, with or without an anchor. Its length is
+    /// therefore the depth, and an alias to an anchor in it would be a cycle.
     fn node(&mut self, place: NodePosition) -> Result<Value> {
         if let Token::Alias(name) = self.peek() {
             self.advance();
@@ -186,6 +189,9 @@ impl<'r> DocumentReader<'r> {
     }
 
     /// Reads a scalar. If the next token is not one, the scalar is empty and nothing is consumed.
+    ///
+    /// Earlier releases of pravo kept the text of an untagged block as it is. `corrected` chooses
+    /// that result if objects were made from it.
     fn scalar(&mut self, tag: Option<&str>) -> Result<Value> {
         let Token::Scalar { text, style } = self.peek() else {
             return Ok(scalars::resolve("", false, tag)?);
@@ -272,6 +278,9 @@ impl<'r> DocumentReader<'r> {
 
     /// Reads a key and its value into `entries`. A later entry replaces an earlier one, and so does
     /// one that `<<` merges in.
+    ///
+    /// The lexer puts a `?` before every key that has a colon. Without one, as in `{a, b}`, the
+    /// value is null.
     fn entry(&mut self, entries: &mut Entries, place: NodePosition) -> Result<()> {
         let may_have_value = self.eat(&Sign('?'));
         let (_, tag) = self.properties()?;

@@ -147,6 +147,11 @@ impl<'t> Lexer<'t> {
     }
 
     /// Reads the next token. The implied tokens that precede it go directly into `self.tokens`.
+    ///
+    /// `is_at_entry` says whether a key or an element may start next, and the candidate is the node
+    /// that becomes a key if a colon follows on its line. "Flow" means inside brackets, where
+    /// indentation does not count. A closing bracket restores the candidate from before the opening
+    /// one.
     fn token(&mut self) -> Result<Token<'t>> {
         let start = self.cursor;
         let is_outside = start.is_at_marker() || start.column == 0 && start.rest.starts_with('%');
@@ -188,6 +193,9 @@ impl<'t> Lexer<'t> {
 
     /// Inserts the tokens that a `-`, `?` or `:` implies: the start of a new block, and the `?`
     /// before a key that only its colon reveals.
+    ///
+    /// Both tokens are inserted at the key's index, so the start of the mapping, which is inserted
+    /// second, ends up before the `?`.
     fn entry(&mut self, sign: char) -> Result<()> {
         let here = self.cursor;
         let is_key = |key: &mut KeyCandidate<'_>| {

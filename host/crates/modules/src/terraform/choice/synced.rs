@@ -30,6 +30,10 @@ impl<'c> VersionChoice<'c> {
 
     /// The pinned files, and whether Terraform would use others. The pin also counts as outdated if
     /// the source cannot be reached to check.
+    ///
+    /// `kept` is the installed copy that Terraform would go on using, if any. Without a pin, the
+    /// choice is Terraform's and is not outdated. Neither is the pin of a source without versions
+    /// that pravo cannot download.
     pub fn checked(
         &mut self,
         kept: Option<&Mirrored>,
@@ -66,6 +70,9 @@ impl<'c> VersionChoice<'c> {
     }
 
     /// What a fresh checkout gets.
+    ///
+    /// An exact version must match its pin. A source without versions is downloaded again, and may
+    /// differ from its pin only if it is meant to change, like a branch. A moved tag is an error.
     fn current(&mut self) -> Result<VerifiedPackage, Diagnostic> {
         let version = self.downloader.newest(self.call)?;
         let fetched = match (self.pin_of(version.as_ref()), version) {

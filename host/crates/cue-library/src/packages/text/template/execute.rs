@@ -157,6 +157,10 @@ impl<'d> Executor<'d> {
     }
 
     /// Executes `body` for each element of the pipeline's value, or `otherwise` if there is none.
+    ///
+    /// The pipeline declares the loop's variables, and each iteration overwrites them. Variables
+    /// that the body declares are dropped after each iteration. A `break` or `continue` in
+    /// `otherwise` belongs to an enclosing loop, and is passed on.
     fn range(
         &mut self,
         pipeline: &'d Pipeline,
@@ -222,6 +226,10 @@ impl<'d> Executor<'d> {
 
     /// Evaluates commands in order, passing each result to the next, and stores the final value in
     /// the pipeline's variables.
+    ///
+    /// In `value`, the outer `None` means that no command has run yet, so there is nothing to pass
+    /// on. `Some(None)` is a result without a value, which still becomes the next command's last
+    /// argument.
     fn pipeline(&mut self, pipeline: &'d Pipeline, dot: &MaybeValue<'d>) -> Result<MaybeValue<'d>> {
         let mut value: Option<MaybeValue<'d>> = None;
         for command in &pipeline.commands {
@@ -284,6 +292,10 @@ impl<'d> Executor<'d> {
     }
 
     /// Calls a predefined function. The previous stage's result, `piped`, is the final argument.
+    ///
+    /// `piped` is `None` in the first stage, and `Some(None)` if the previous stage had no value. A
+    /// missing value is passed as null. `literals` skips the first operand, which is the format of
+    /// `printf`.
     fn function(
         &mut self,
         name: &str,

@@ -161,6 +161,10 @@ impl<'t> Parser<'t> {
     }
 
     /// `if`, `with` or `range`, up to its end.
+    ///
+    /// Variables that the action declares are in scope in both of its branches. `self.ranges`
+    /// counts the loop bodies in which `break` and `continue` are allowed, which excludes the
+    /// loop's own `else`.
     fn control(&mut self, word: &str) -> Result<Node> {
         let outer = self.variables.len();
         let pipeline = self.pipeline(word, &Token::Close)?;
