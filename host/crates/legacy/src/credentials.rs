@@ -70,6 +70,9 @@ fn credentials_in_attributes(
 /// The paths of the credentials in the nested block or attribute `name`. `paths_in_element` returns
 /// the paths within one of its elements. If the elements cannot be addressed, the result is the
 /// path of the whole.
+///
+/// `value` is `None` if there is only a schema to go by. The length of a list is then not known, so
+/// paths are returned for its first `LISTED` elements.
 fn credentials_in_nested(
     name: &Name,
     nesting: Nesting,

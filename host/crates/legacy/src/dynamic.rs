@@ -27,6 +27,9 @@ fn is_computed_dynamic(attribute: &Attribute) -> bool {
 
 /// Extracts the types of the computed dynamic attributes from an encoded object. The object must
 /// have been decoded before, which limits its depth.
+///
+/// Returns `None` if the block has no such attribute, or the object cannot be read as a MessagePack
+/// map. An attribute that is null or unknown carries no type, and is left out.
 pub(crate) fn types_in(answer: &DynamicValue, block: &Block) -> Option<DynamicTypes> {
     if !block.attributes.values().any(is_computed_dynamic) {
         return None;

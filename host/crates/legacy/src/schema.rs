@@ -264,6 +264,9 @@ fn identity(schema: proto::IdentitySchema) -> Result<IdentitySchema> {
 }
 
 /// Converts the schema of a function. A variadic parameter becomes a last parameter that is a list.
+///
+/// pravo identifies parameters by name, so a missing or repeated name is replaced by `argumentN`,
+/// with underscores added until it is unique.
 fn function(function: proto::Function) -> Result<FunctionSchema> {
     let mut parameters: Vec<Parameter> = Vec::new();
     let mut names = BTreeSet::new();

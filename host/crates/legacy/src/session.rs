@@ -258,6 +258,10 @@ impl Session {
 
     /// Diagnostics for the files and variables that a configuration needs and the confinement would
     /// withhold.
+    ///
+    /// For the provider's own settings, `config` is ignored in favour of the configuration that the
+    /// process gets, which is redacted behind the gateway. Nothing is checked for a process that
+    /// pravo has not started, or that is only used for validation.
     pub(crate) fn check(
         &self,
         running: &RunningProcess,
@@ -367,6 +371,10 @@ impl Session {
 
     /// Returns a configured process. A new one is started if the last one has crashed, was stopped,
     /// was refused by the gateway, or is older than one of its granted files.
+    ///
+    /// The returned handle is the lease: while it is held, the process is not stopped as idle, and
+    /// is not shut down if a newer process replaces it. The session without a configuration returns
+    /// an unconfigured process.
     pub(crate) async fn lease(self: &Arc<Self>) -> Result<ProcessHandle> {
         let prepare = async {
             let running = self.ensure_started().await?;
@@ -387,6 +395,10 @@ impl Session {
 
     /// Like [`Self::lease`], for a process that can read the inputs which these values name in the
     /// approved directory.
+    ///
+    /// A running process cannot gain access to files. So missing inputs are added to
+    /// `named_inputs`, and the second lease replaces the process with one that has them. Inputs
+    /// that the approved directory does not cover are left for `check` to report.
     pub(crate) async fn lease_for(
         self: &Arc<Self>,
         owner: ConfigOwner<'_>,
@@ -545,6 +557,10 @@ impl Session {
     /// Returns the current process, which may not be configured yet. A new process is started if
     /// there is none, or if the current one has ended, was refused by the gateway, or lacks a
     /// granted file.
+    ///
+    /// The slot stays locked during the start, so that concurrent calls share one new process. The
+    /// logins must be delegated before the start, because they add files and variables to the
+    /// policy. A reattached process is never replaced, since pravo has not started it.
     async fn ensure_started(self: &Arc<Self>) -> Result<ProcessHandle> {
         let mut slot = self.slot.lock().await;
         slot.was_used = true;
@@ -634,6 +650,10 @@ async fn stop_when_released(watched: Weak<RunningProcess>, plugin: Arc<Plugin>) 
 
 /// Stops a process once it is idle or its session is dropped. This task holds the plugin, so that
 /// it ends gracefully in either case.
+///
+/// `alive` only fires when the session is dropped, so each timeout marks the end of one `IDLE`
+/// period. A process is stopped after a whole period without use. One that is leased at a check
+/// counts as used for the next period too.
 async fn stop_when_idle(
     session: Weak<Session>,
     mut alive: watch::Receiver<()>,

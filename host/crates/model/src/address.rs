@@ -195,6 +195,9 @@ fn is_plain(mut rest: &[u8]) -> bool {
 }
 
 /// The segments of a canonical address as they are written, without the dots between them.
+///
+/// Dots and brackets do not end a segment inside a quoted label, or inside the package in
+/// parentheses after a hidden field. The text is not validated, so it must come from an `Address`.
 fn written_segments(mut rest: &str) -> impl Iterator<Item = &str> {
     std::iter::from_fn(move || {
         rest = rest.strip_prefix('.').unwrap_or(rest);
@@ -222,6 +225,9 @@ fn written_segments(mut rest: &str) -> impl Iterator<Item = &str> {
 
 /// A key for a written segment that sorts like [`Segment::key`]. Only a label with an escape
 /// sequence is copied.
+///
+/// The key is a rank (0 for an index, 1 for a quoted label and 2 for the rest), the length of an
+/// index, the name, and the package of a hidden field.
 fn written_key(segment: &str) -> (u8, usize, Cow<'_, str>, Option<&str>) {
     if segment.starts_with('[') {
         // Indexes have no leading zeros, so a longer one is larger.

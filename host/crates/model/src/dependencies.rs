@@ -183,6 +183,10 @@ impl Dependencies {
 
     /// The set that consists of two halves. It is a plain list if they are small enough together,
     /// and otherwise a junction whose id is a hash of both.
+    ///
+    /// The halves must be in order, and be the split of one set by one bit of its addresses'
+    /// hashes, which is not checked. Junctions are compared by id alone, so the same addresses must
+    /// always give the same id.
     pub fn joined(halves: [Self; 2]) -> Self {
         let length = halves.iter().map(Self::len).sum();
         if let [Self(Set::Few(one)), Self(Set::Few(other))] = &halves
@@ -274,6 +278,10 @@ impl Dependencies {
 
     /// The union of two sets that are at the same position in the tree, `depth` levels below its
     /// root.
+    ///
+    /// The result must have the shape that `of` would give the same addresses, because sets are
+    /// compared by the ids of their junctions. Only unions of two junctions are cached, and the
+    /// cache is simply emptied when it is full.
     fn union_at(&self, other: &Self, depth: u32) -> Self {
         if other.is_empty() || self == other {
             return self.clone();

@@ -73,6 +73,10 @@ impl KeyTemplate {
     }
 
     /// Parses one template. The error completes a sentence about the template.
+    ///
+    /// A template is text with placeholders, as in `acme database:{name}`. In a path such as
+    /// `{rules[].port}`, `[]` goes through the elements of a collection, and all placeholders of a
+    /// template must use the same collection.
     fn parse(relation: Relation, text: &str) -> Result<Self, String> {
         let mut pieces = text.split('{');
         let mut template = Self {
@@ -130,6 +134,10 @@ impl KeyTemplate {
 
     /// The keys that this template yields for an object: at most one, or one for each element if it
     /// goes through a collection.
+    ///
+    /// A template without a collection is filled in once, with null as a dummy element. The
+    /// elements of a map are its keys. The result is marked as incomplete if a value is unknown, or
+    /// if the keys exceed `MOST_BYTES`.
     pub fn expand(&self, object: &Value) -> Expansion {
         let collection = self.collection.as_ref().map(|path| follow(object, path));
         let elements: Cow<'_, [Value]> = match collection {

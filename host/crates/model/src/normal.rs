@@ -78,6 +78,10 @@ pub fn as_sent(answer: Value, kind: &Type, sent: &[&Value]) -> Result<Value, Str
 
 /// Restores the spelling in a normalised response. Each part is spelled as in the first of the
 /// `sent` values that equals it.
+///
+/// The normal form has its strings in Unicode form C, whereas pravo compares values exactly and
+/// would take another spelling for a change. A part that equals no sent value is restored entry by
+/// entry, and whatever is new stays in the normal form.
 pub fn respell(answer: Value, kind: &Type, sent: &[&Value]) -> Value {
     if sent.iter().all(|value| is_normal(value)) {
         return answer;

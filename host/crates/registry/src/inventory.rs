@@ -238,6 +238,10 @@ impl Inventory {
 
     /// Loads the providers of the kinds that `is_included` accepts: first the required ones, which
     /// must all load, and then the others in the lock file, each with its own result.
+    ///
+    /// An unreadable lock file is ignored if nothing is required. A provider that is only in the
+    /// lock file may fail to load without failing the call, because it matters only if the state
+    /// still has its records.
     pub(crate) fn load_where(
         &self,
         requirements: &[Requirement],

@@ -292,6 +292,9 @@ impl Launcher {
     /// If Terragrunt has copied an unpacked launcher (`was_copied`), the file has the hash of that
     /// copy.
     ///
+    /// A block counts as this launcher's if it has the launcher's hash for the version that the
+    /// block locks. Addresses without a block are skipped, and no block is added.
+    ///
     /// # Errors
     /// If the file pins other code under this name.
     pub fn updated_terraform_lock(

@@ -143,6 +143,10 @@ pub enum DefaultPorts {
 }
 
 /// The defaults that remain for an instance of the package `name` with this `$allow`.
+///
+/// `ProcessPolicy` does not call this function but computes the same defaults itself, so the two
+/// must change together. An empty `fs` or `env` in `$allow` removes the defaults of that kind,
+/// whereas a missing list keeps them.
 #[doc(hidden)]
 pub fn default_access(name: &str, allow: &Allow, behind_gateway: bool) -> DefaultAccess {
     let profile = profile::of(name);

@@ -215,6 +215,10 @@ impl<'a> FileGrants<'a> {
 
     /// Adds the files, sockets and directories that variables name, such as `AWS_CONFIG_FILE`,
     /// `DOCKER_HOST` and `SSL_CERT_DIR`.
+    ///
+    /// A socket or a cache gets write access and a regular file gets read access. Any other
+    /// directory is granted only if the variable's name suggests one. A path that does not exist
+    /// yet may still be watched, so that its creation leads to a new process.
     pub(super) fn add_named_by(&mut self, variables: &Variables) {
         for (name, value) in variables {
             let ends_in = |endings: &[&str]| endings.iter().any(|ending| name.ends_with(ending));
@@ -257,6 +261,11 @@ impl<'a> FileGrants<'a> {
 
     /// Adds the approved inputs and outputs. A path that `pravo init` would no longer propose, for
     /// example because it has become a link, grants nothing.
+    ///
+    /// Inputs are the files that configurations tell the provider to read, and outputs are those
+    /// that it writes. An approval of the form `DIRECTORY/*` is left to the `InputDirectory`, which
+    /// omits private files. Even a path that grants nothing is watched, since a later process may
+    /// get it.
     pub(super) fn add_inputs(&mut self) {
         let directory = self.program.input_directory.as_ref();
         let opened = directory.map(InputDirectory::grants).unwrap_or_default();

@@ -26,6 +26,10 @@ const AUTHORITY_VARIABLES: &str = "SSL_CERT_FILE AWS_CA_BUNDLE REQUESTS_CA_BUNDL
 
 /// The environment of a process behind the gateway: the system's usual variables and the provider's
 /// own, with placeholders in place of credentials.
+///
+/// The order matters. Proxies and certificate authorities are removed after the provider's
+/// variables have been added, and credentials are replaced last so that no addition can bring a
+/// credential back.
 pub(super) fn variables(
     program: &ProviderProgram,
     setup: &GatewaySetup,
@@ -98,6 +102,10 @@ pub(super) fn private_directories(private: &Path) -> [(&'static str, PathBuf); 4
 
 /// The files that a process behind the gateway may use. Default grants and inputs are narrowed so
 /// that they reach no credentials, whereas a grant in `$allow` that reaches any is an error.
+///
+/// To narrow a directory is to grant its entries one by one, without the protected ones. The grants
+/// of `$allow` are added after that step, so that they are refused and never silently reduced. An
+/// empty `fs` leaves only the system's files and the binary's own package.
 pub(super) fn files<'a>(
     program: &'a ProviderProgram,
     options: &GatewayOptions,

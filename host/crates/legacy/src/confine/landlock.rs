@@ -39,6 +39,10 @@ fn probe() -> LandlockSupport {
 
 /// Permanently restricts the calling thread and the processes that it starts. Also sets
 /// `no_new_privs`, even without Landlock. `ports` is `None` to leave all ports open.
+///
+/// An empty set of ports forbids every TCP connection. `private` is the process's own temporary
+/// directory, which keeps the rights that are taken from the other writable grants, because the
+/// plugin creates its socket there.
 pub(super) fn restrict_thread(
     policy: &ProcessPolicy,
     ports: Option<&BTreeSet<u16>>,

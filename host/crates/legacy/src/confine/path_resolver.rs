@@ -87,6 +87,9 @@ impl PathResolver {
     /// Writes a real path for a grant, so that it means the same on other machines: relative to the
     /// root directory, or else below `~`, or else as an absolute path. `written` is the string that
     /// the path was resolved from.
+    ///
+    /// With an empty `written`, a path outside the repository never starts with `..`. The root
+    /// directory itself is written as `.`.
     pub(crate) fn portable_path(&self, real: &Path, written: &str) -> String {
         // Outside the repository, the result may only go up as far as the user's own string does.
         let levels = if self.is_in_repository(real) {

@@ -115,6 +115,10 @@ impl ProcessPolicy {
 
     /// Computes the policy of a process that does not run behind the gateway, without changing
     /// anything on disk.
+    ///
+    /// A missing list in `$allow` keeps the package's defaults, and an empty list removes them. For
+    /// the ports, `None` leaves all open, which also results from a host in `net` that has no port.
+    /// An empty set allows none, and so does not get the ports of DNS and the proxies either.
     pub(crate) fn unprepared(
         program: &ProviderProgram,
         allow: &Allow,
@@ -227,6 +231,10 @@ impl ProcessPolicy {
 
     /// Creates the directories that the process may write to, and notes which files the granted
     /// paths lead to now, so that later replacements are noticed.
+    ///
+    /// A path inside a granted directory is not watched, because the directory's rule also covers a
+    /// file that replaces it. A grant is skipped without an error if the process could not write
+    /// there anyway, as outside the checkout of a pull request.
     pub(super) fn prepared(mut self, program: &ProviderProgram, allow: &Allow) -> Result<Self> {
         if !self.confines_files() {
             self.watched.clear();
@@ -339,6 +347,10 @@ impl ProcessPolicy {
     }
 
     /// If the gateway's rules withhold this access to a real path, explains why and what to do.
+    ///
+    /// Returns `None` if the gateway is not the cause, and callers then advise a grant in `$allow`.
+    /// The reasons are tried in order: the path is itself protected, it is outside a pull request's
+    /// checkout, or a protected file has cost the directory its grant.
     pub(crate) fn why_withheld(&self, real: &Path, access: Access) -> Option<String> {
         let protected = self.secrets.exposed_by(real, access);
         if let Some(protected) = protected

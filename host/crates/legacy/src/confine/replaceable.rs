@@ -59,6 +59,9 @@ impl ReplaceableFiles {
     ///
     /// A link must not lead to a file that nobody has granted. The link's target may only move from
     /// one subdirectory to another and keep its name, which is how Kubernetes renews a token.
+    ///
+    /// pravo opens the result outside the confinement, so each path that is accepted here is a
+    /// grant. `None` leaves the call to the kernel, where Landlock decides.
     pub(super) fn resolve(&self, path: &Path) -> Option<PathBuf> {
         let name = path.file_name()?;
         let candidates = self.0.get(name)?;

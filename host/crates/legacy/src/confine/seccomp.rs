@@ -59,6 +59,9 @@ pub(super) fn other_sockets() -> Result<Rules, BackendError> {
 /// Rules for the calls that would get around Landlock's check of `connect`.
 ///
 /// TCP Fast Open connects without `connect`, and `io_uring` opens sockets without `socket`.
+///
+/// The number given to `fast_open` is the position of the flags among the call's arguments, counted
+/// from 0. An empty list of rules matches the call whatever its arguments are.
 pub(super) fn implicit_connections() -> Result<Rules, BackendError> {
     let is_set = SeccompCmpOp::MaskedEq(libc::MSG_FASTOPEN.unsigned_abs().into());
     let fast_open = |flags| {
@@ -97,6 +100,9 @@ pub(super) fn argument(
 
 /// A filter that fails the matching calls with `errno`, and kills a process that uses the system
 /// calls of another architecture.
+///
+/// An `errno` of 0 makes a call seem to succeed without executing it. Each call may appear only
+/// once in `rules`, because a later entry replaces an earlier one.
 pub(super) fn compile(rules: Rules, errno: c_int) -> Result<BpfProgram, BackendError> {
     // x32 shares its architecture with x86-64, and sets this bit in the number of a call.
     let interfaces: &[c_long] = if cfg!(target_arch = "x86_64") {

@@ -183,6 +183,10 @@ impl CredentialSources {
     /// Returns a protected path that this access to `granted` would expose, if there is any.
     /// Credentials are looked for first, so if the result is readable, all of `granted` is
     /// readable.
+    ///
+    /// A grant exposes a protected path if either contains the other. A credential script that
+    /// exists may hold secrets and must not be read. One that does not exist only must not be
+    /// created, so it counts as code.
     pub(super) fn exposed_by(&self, granted: &Path, access: Access) -> Option<ProtectedPath> {
         let granted = resolve_links(granted);
         let overlaps = |path: &&PathBuf| path.starts_with(&granted) || granted.starts_with(path);

@@ -13,6 +13,10 @@ use crate::location::settings::text;
 
 /// What an instance needs to have approved: the `service_needs` of its provider, combined with its
 /// `$allow` and with the hosts that its configuration selects.
+///
+/// A grant may be a template, which takes its host from a setting. The host that the setting names
+/// in `config` is a pin, and needs an approval of its own. Where a pin overlaps with the provider's
+/// own hosts, it also gets a grant with the provider's login.
 pub(super) fn needs(
     service_needs: Needs,
     allow: &Allow,
@@ -212,6 +216,10 @@ pub(super) fn with_services(mut grants: Grants, service_needs: &Needs) -> Grants
 
 /// The grants for one `host` in `$allow`. If the host has no credential, it inherits the login and
 /// the other terms of the provider's own hosts wherever it overlaps with them.
+///
+/// The inherited terms never replace the host's own `requests`, `authority` and `rate`. If several
+/// of the provider's hosts include `host`, an exact name wins over a wildcard, and then the longest
+/// name. Hosts for TCP and hosts that come from a setting are returned unchanged.
 fn grants_with_login(host: &Host, service_needs: &Needs) -> Vec<Host> {
     if host.terms().has_credential() || host.terms().tcp || host.is_template() {
         return vec![host.clone()];
@@ -243,6 +251,10 @@ fn grants_with_login(host: &Host, service_needs: &Needs) -> Vec<Host> {
 }
 
 /// The grants of an instance, if the lock file approves all that it needs.
+///
+/// The result has an ordinary grant for each pin, which is a host that a template takes from a
+/// setting in `config`. The proxies are those in `$allow` if it lists any or sets the list to
+/// empty, and otherwise the approved ones.
 pub(super) fn approved(
     needs: Needs,
     allow: &Allow,

@@ -79,6 +79,10 @@ impl GatewaySetup {
     ///
     /// A missing approval or login is no error here, because the process is still needed for
     /// validation. It is stored in `obstacle` instead.
+    ///
+    /// The order matters. The settings of unreviewed code are checked before anything that they
+    /// name is read. The search for copies of credentials comes after all other redaction, so that
+    /// it sees the configuration as the process would get it.
     pub(crate) fn new(
         program: &ProviderProgram,
         options: &GatewayOptions,

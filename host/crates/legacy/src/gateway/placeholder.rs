@@ -40,6 +40,10 @@ fn mark_in(value: &Value) -> Option<Mark> {
 
 /// If the attributes of an object contain a placeholder or a masked credential, returns an error
 /// that names those attributes.
+///
+/// A placeholder is the dummy that a provider gets in place of its credential. A mask is what the
+/// gateway puts in place of the real credential in a response. Either would be recorded as if it
+/// were a real value.
 pub(crate) fn error_in(object: &Value) -> Option<Error> {
     let marks: Vec<_> = object
         .as_map()?

@@ -21,6 +21,10 @@ use crate::reply::MAX_DIAGNOSTICS;
 ///
 /// Returns errors for the files that are not granted, and warnings for strings that may only look
 /// like such a file and for the variables that a script will not get.
+///
+/// For the provider's own settings, this also registers the contents of its credential files as
+/// secrets, so that they are hidden if the provider prints them. A path that does not exist and may
+/// not be a path at all (`Certainty::Missing`) is not checked.
 pub(crate) fn check(
     inputs: &Inputs,
     owner: ConfigOwner<'_>,
@@ -164,6 +168,9 @@ fn packed_own_files(missing: &[String]) -> Option<ProviderDiagnostic> {
 }
 
 /// Errors for the files that the provider's variables name, if `$allow` has removed access to them.
+///
+/// The contents of those files are registered as secrets first, even on a system that does not
+/// confine files.
 pub(crate) fn check_variables(policy: &ProcessPolicy) -> Vec<ProviderDiagnostic> {
     for (_, file) in policy
         .named_by_variables

@@ -110,6 +110,10 @@ impl FileHashes {
     ///
     /// Directories themselves do not count, since Git does not keep empty ones. Nor does anything
     /// that cannot be read as a file.
+    ///
+    /// The hash goes into the fingerprints of resources, so a change to what is hashed makes their
+    /// inputs count as changed. A tree with more than `MAX_ENTRIES` entries gets a hash that
+    /// differs on every run.
     fn of_tree(&self, top: &Path, left_out: &[&Path], budget: &mut u64) -> Hash {
         let mut hasher = Hasher::new();
         for (index, entry) in tree::walk(top).enumerate() {
@@ -141,6 +145,10 @@ impl FileHashes {
 
     /// Hashes the contents of a file, or only its size and time if it exceeds the remaining
     /// `budget`. Returns `None` for pravo's own files and for unreadable ones.
+    ///
+    /// The budget is charged even for a cached hash, so that the result does not depend on what was
+    /// hashed earlier. A hash is cached only if the stamp had settled before the file was read,
+    /// because a write within the same clock tick would not change the stamp.
     fn of_file(&self, path: &Path, stamp: FileStamp, budget: &mut u64) -> Option<Hash> {
         let Some(left) = budget.checked_sub(stamp.size) else {
             if contents::is_pravos(path) {

@@ -73,6 +73,10 @@ pub(crate) struct InputDirectory {
 
 impl InputDirectory {
     /// Combines the `approved` directory with those `inputs` that have the form `DIRECTORY/*`.
+    ///
+    /// `approved` is `None` if there is no directory of inputs. An entry of `inputs` is ignored if
+    /// it passes through a link, or through a name that belongs to Git or pravo. Nothing is granted
+    /// until the caller adds paths to `named`.
     pub(crate) fn new(
         approved: Option<&GrantPath>,
         inputs: &BTreeSet<GrantPath>,
@@ -147,6 +151,10 @@ impl InputDirectory {
 
     /// The paths to grant to a new process for the inputs in `named`. The file system is searched
     /// again for each process.
+    ///
+    /// A path without private files, such as states and credentials, is granted together with its
+    /// surroundings. A directory that has private files is granted entry by entry without them, and
+    /// may be listed. Any other path gets nothing.
     pub(crate) fn grants(&self) -> OpenedInputs {
         let mut readable = BTreeSet::new();
         let mut listable = Vec::new();
@@ -251,6 +259,14 @@ struct GrantableSearch<'a> {
 impl GrantableSearch<'_> {
     /// Adds the grantable parts of a path, and returns whether the whole path is grantable. Returns
     /// `None` if the search has reached a limit.
+    ///
+    /// `parts` holds the largest grantable paths found so far, and this path's entries are those
+    /// from `first` on. A link counts as grantable without being added, so that it does not split
+    /// its directory. A path that does not exist yet can be granted too.
+    ///
+    /// Before a panic, the report keeps the last `KEPT_LINES` lines. A panic clears it, and from
+    /// then on it keeps the first lines. The lines after a plain log entry may continue that entry
+    /// and hold secrets, so they are dropped until a JSON entry or a panic comes.
     fn add(&mut self, path: &Path, depth: usize) -> Option<bool> {
         if depth > MAX_DEPTH {
             return None;

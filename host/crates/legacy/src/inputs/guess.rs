@@ -80,6 +80,10 @@ pub(super) fn of_provider(block: &Block) -> Vec<PathRule> {
 
 /// The [`Judge`] for an attribute of a resource or another body. Such a path may be on another
 /// machine, so most guesses need further evidence.
+///
+/// `None` means that the attribute is never taken for a local path. The evidence is the condition
+/// that a value must meet to count as one. With `Weak` and `Spelling`, a value is only ever a hint,
+/// and cannot cause an error.
 fn judge_in_body(attribute: &StringAttribute<'_>) -> Option<(PathRole, PathEvidence)> {
     let is_path = attribute.ends_in(DIRECTORY) || attribute.ends_in("path paths");
     let is_named_so =

@@ -84,6 +84,9 @@ impl<'a> PathNeed<'a> {
     }
 
     /// The grants that the process lacks in order to use the path.
+    ///
+    /// An output needs its parent directory, and a cache needs the directory itself. Neither is
+    /// reported unless the string is certainly a local path.
     pub(super) fn missing(&self) -> Vec<MissingGrant> {
         let Self { named, policy, .. } = self;
         let to_write = |real| vec![MissingGrant::of(named, real, Access::Write)];
@@ -103,6 +106,10 @@ impl<'a> PathNeed<'a> {
 
     /// The paths that are needed to read the named path: the path itself, and wherever the links in
     /// it lead. Some of them may be granted already.
+    ///
+    /// Links are followed from the named directory and from directories in the repository, and
+    /// `seen` ends cycles. If the process may list a directory but not read all of it, its
+    /// unreadable entries are returned in place of the directory.
     fn needed_to_read(&self) -> Vec<MissingGrant> {
         let resolver = &self.policy.resolver;
         let mut needed = Vec::new();
@@ -186,6 +193,10 @@ impl<'a> PathNeed<'a> {
 
     /// The entries that the process cannot read in a directory that it may list. They are either
     /// private, or newer than the process.
+    ///
+    /// A directory with a private name, such as `.git`, is reported as a whole. Any other
+    /// unreadable directory is searched, and only its files are reported. Links are left to
+    /// `link_targets`.
     fn unreadable_entries(&self, directory: &MissingGrant) -> Vec<MissingGrant> {
         let mut missing = Vec::new();
         let mut entries = WalkDir::new(&directory.real)

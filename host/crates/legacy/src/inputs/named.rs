@@ -224,6 +224,9 @@ impl PathEvidence {
     /// The part of `text` without wildcards: the whole path, or the directory that a glob searches.
     /// Returns `None` unless the attribute is known to hold globs or the text is written like a
     /// path.
+    ///
+    /// A glob without a directory before its first wildcard, such as `*.yaml`, counts only if the
+    /// attribute is known to hold globs.
     fn fixed_part(self, text: &str) -> Option<&str> {
         let directory = text.split_once(['*', '?', '[']).map(|(fixed, _)| {
             fixed
@@ -241,6 +244,11 @@ impl PathEvidence {
 
     /// Judges whether `text`, which resolves to `path`, is a local path. Returns `None` if it is
     /// not.
+    ///
+    /// `Sure` is a local path, `Unsure` may only look like one, and `Missing` does not exist. A
+    /// path is near if it is relative, or lies in the root or the home directory. The order of the
+    /// arms matters, because those before the test for existence also accept files that are yet to
+    /// be created.
     fn certainty(self, text: &str, path: &FilePath, inputs: &Inputs) -> Option<Certainty> {
         let is_dotted = is_dotted(text);
         let is_near =

@@ -22,6 +22,10 @@ impl ReservedOutputs {
     /// Creates the approved outputs that a configuration writes to, if they do not exist yet. An
     /// approval for the output itself becomes an empty file, and one for a path above it a
     /// directory.
+    ///
+    /// Landlock can only grant a path that exists, so this must run before the process starts. A
+    /// grant for a single file does not allow deleting it, so such a file is created only for an
+    /// owner that never deletes. Dropping the result removes the files that are still empty.
     pub(crate) fn new(
         inputs: &Inputs,
         owner: ConfigOwner<'_>,

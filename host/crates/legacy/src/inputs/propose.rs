@@ -260,6 +260,10 @@ impl Proposals {
 
     /// Records the approved and the proposed directory of inputs of a binary, and the approvals
     /// that cover a directory with its private files.
+    ///
+    /// A directory of inputs lets a provider read the files in it that the code names, except for
+    /// private ones such as states and credentials. A directory that is not approved yet goes into
+    /// `unapproved`, and `finish` proposes it only if some path needs it.
     fn add_directories(&mut self, inputs: &Inputs, approved: &ApprovedFiles<'_>) {
         let Inputs {
             package,
@@ -306,6 +310,10 @@ impl Proposals {
 
     /// Adds an instance of a bundled component. `needs` comes from its manifest, and `named` has
     /// the files and hosts that are already approved for it by name.
+    ///
+    /// No file is proposed if `$allow` sets `fs` or the manifest needs no files, and no host if
+    /// `$allow` sets `net`. An invalid `$allow` is not an error here, and only means that nothing
+    /// is proposed.
     pub fn add_bundled(
         &mut self,
         inputs: Arc<Inputs>,
@@ -471,6 +479,10 @@ impl Proposals {
 
     /// Returns the grants to propose, and notes for the user, such as on each file or host that is
     /// needed but cannot be proposed.
+    ///
+    /// A path that does not exist is needed only if some configuration writes it, which is why all
+    /// bodies must have been added first. A proposal is required if any of its paths is certainly
+    /// local. A path that may only look like one never causes a note.
     pub fn finish(self) -> (Vec<Proposal>, Vec<String>) {
         // A directory of inputs covers most paths. The others need individual grants.
         let mut of_directories = BTreeMap::new();

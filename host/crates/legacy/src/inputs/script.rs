@@ -42,6 +42,10 @@ pub(super) fn lost_variables<'p>(
 
 /// The withheld variables that a command seems to use when it runs in `directory`. This searches
 /// the command's `words`, the scripts that they name, and the scripts that those name in turn.
+///
+/// This is a heuristic, and the search ends after `MAX_SCRIPTS` files. The first two words are
+/// tried as scripts whatever their names are, because they are usually the interpreter and its
+/// script.
 pub(crate) fn lost_by_words<'p>(
     words: &[&str],
     directory: &str,
@@ -116,6 +120,10 @@ fn code_of(script: &Path) -> Option<String> {
 }
 
 /// The existing files in `directories` that the script `text` may run, source or import.
+///
+/// A word counts if it has the extension of a script or starts with `./`. On a line that imports
+/// something, every other word is tried as the name of a module. The words of a command arrive on
+/// separate lines, so `-m` before a line feed stands for `python -m MODULE`.
 fn scripts_in(text: &str, directories: &[&Path]) -> Vec<PathBuf> {
     let mut names = BTreeSet::new();
     for line in text.lines() {

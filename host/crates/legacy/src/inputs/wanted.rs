@@ -76,6 +76,11 @@ impl<'a> GrantChooser<'a> {
     ///
     /// `directory` is the directory of inputs, which only a binary has. `is_crowded` says that many
     /// files next to this one are wanted too.
+    ///
+    /// The error is the reason why nothing can be proposed, and is shown to the user.
+    /// `missing_grant.real` is what has to be granted, which for a binary's output is the directory
+    /// of `file`. The output alone is proposed instead if the provider never deletes it, and that
+    /// directory is outside the repository, has other files or cannot be granted.
     pub(super) fn choose(
         &mut self,
         wanted: &WantedPath,

@@ -166,6 +166,10 @@ fn profile_name(settings: &ProviderSettings<'_>) -> Option<String> {
 
 /// Identifies the login as a name and a value: the `account` if the settings reveal it, or else the
 /// `profile` that has the credentials. Access keys reveal neither.
+///
+/// Returns `None` for access keys, for the default profile, and for a configured role whose ARN has
+/// too few fields. The account is the fifth field of an ARN, as in
+/// `arn:aws:iam::ACCOUNT:role/NAME`.
 fn login(settings: &ProviderSettings<'_>, files: &SharedFiles) -> Option<(&'static str, String)> {
     let account = |arn: &str| Some(("account", arn.split(':').nth(4)?.to_owned()));
     // The last role of a chain is the one that acts.

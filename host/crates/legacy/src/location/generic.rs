@@ -44,6 +44,11 @@ struct Selector {
 
 /// Guesses the location of an unfamiliar provider from the names of its settings and variables.
 /// Returns `None` if its schema has no setting that could select a location.
+///
+/// A selector is a setting whose name suggests a server, a part of a service or a login. The
+/// `address` of the result must be the same on every machine, so logins and local paths go into
+/// `login`. Locations are stored with objects, so a change to the keys or their values affects
+/// existing states.
 pub(super) fn location(
     package: &str,
     schema: &Block,
@@ -139,6 +144,9 @@ fn collect_block(
 
 /// Adds the `attributes` that select a location to `found`, with their values in all `objects`.
 /// `prefix` is the path of the objects, with a final dot unless it is empty.
+///
+/// An attribute that is not set is added too, without values, so that `add_variables` can supply
+/// it. The settings that select a Kubernetes cluster are skipped, because `cluster` resolves them.
 fn collect_selectors(
     prefix: &str,
     attributes: &BTreeMap<Name, Attribute>,
@@ -271,6 +279,9 @@ pub(crate) fn is_server_setting(name: &str) -> bool {
 }
 
 /// Which part of a location a setting selects, judging by the words in its name.
+///
+/// Returns `None` if the setting selects nothing. The last word other than `id`, `name` and `slug`
+/// tells a server from a scope, so `server_port` is a scope and `project_url` is a server.
 fn role_of(name: &str) -> Option<SelectorRole> {
     let last = name
         .rsplit(['_', '.'])

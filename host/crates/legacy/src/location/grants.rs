@@ -19,6 +19,10 @@ const UNRELATED: &str = "callback email header headers proxy redirect user usern
 /// if the component uses the network.
 ///
 /// Approvals play no part, so the location is the same before and after `pravo init`.
+///
+/// `location` is `None` if no setting is named like a location, and the result is then `None` only
+/// for a component without hosts. A setting that the address already has is not repeated. Sensitive
+/// values are stored as hashes, because the location goes into the state.
 #[doc(hidden)]
 pub fn with_servers(
     location: Option<Location>,

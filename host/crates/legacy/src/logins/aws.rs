@@ -25,6 +25,10 @@ pub(crate) fn delegate(delegation: &mut LoginDelegation<'_>) -> Result<(), Strin
 ///
 /// Without a name, the variables select the profile. A file that cannot be read is left to the
 /// provider, which has its own errors for that.
+///
+/// pravo runs the command outside the confinement, so a file is only copied if it is the operator's
+/// own, which neither the project nor the provider can edit. All copies share one pipe. If no file
+/// qualifies, nothing changes and the command stays confined.
 pub(super) fn delegate_profile(
     delegation: &mut LoginDelegation<'_>,
     name: Option<String>,

@@ -28,6 +28,9 @@ const WHERE: &str =
 
 /// Adds what was withheld, and how to grant it, to the errors that are about a login. `denials` are
 /// the lines in which the provider's own programs have reported a denied file.
+///
+/// The failures of login programs that pravo has run itself take the place of the general advice on
+/// confinement. Errors are recognised by the SDKs' wording, and all others are left unchanged.
 pub(crate) fn explain<T>(
     reply: &mut Reply<T>,
     policy: &ProcessPolicy,

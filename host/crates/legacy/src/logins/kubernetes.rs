@@ -74,6 +74,10 @@ fn delegate_aws_profile(
 
 /// Makes pravo run the exec plugin of `context`, if the operator's own kubeconfig names it. The
 /// provider gets a copy of that kubeconfig, in which the plugin only reads a pipe.
+///
+/// Only the first kubeconfig that has the context's user is considered. If that file is not the
+/// operator's own, nothing changes and the plugin stays confined, because pravo would otherwise run
+/// a command from the project without confinement.
 fn delegate_plugin(
     delegation: &mut LoginDelegation<'_>,
     client: KubernetesClient,

@@ -79,6 +79,10 @@ impl PluginOutput {
 impl CrashReport {
     /// Keeps a line if it belongs in the report. `is_entry` says that the line starts a plain log
     /// entry.
+    ///
+    /// Before a panic, the report keeps the last `KEPT_LINES` lines. A panic clears it, and from
+    /// then on it keeps the first lines. The lines after a plain log entry may continue that entry
+    /// and hold secrets, so they are dropped until a JSON entry or a panic comes.
     fn add(&mut self, line: &str, is_entry: bool) {
         if !self.has_panicked && (line.starts_with("panic: ") || line.starts_with("fatal error: "))
         {

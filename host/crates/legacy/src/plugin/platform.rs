@@ -47,6 +47,10 @@ fn is_mounted_noexec(executable: &Path) -> bool {
 }
 
 /// System and architecture from the header of an ELF, Mach-O or PE file.
+///
+/// `head` must be at most the first 20 bytes of the file, because the patterns for ELF expect the
+/// field `e_machine` at the end. The architecture of a PE file is not in those bytes, and is
+/// returned as empty.
 fn built_for(head: &[u8]) -> Option<(&'static str, &'static str)> {
     Some(match head {
         [0x7f, b'E', b'L', b'F', .., 0x3e, 0] => ("linux", "x86_64"),

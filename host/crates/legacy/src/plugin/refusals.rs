@@ -59,6 +59,10 @@ impl Plugin {
 
     /// Runs `call`, but abandons it as soon as the gateway refuses a request. An answer that has
     /// arrived despite a refusal is discarded too.
+    ///
+    /// A provider may take a refused request to mean that an object is gone, so its answer cannot
+    /// be believed. Do not use this for a call that changes something, whose result has to be
+    /// recorded.
     pub(super) async fn unless_refused<T>(
         &self,
         call: impl Future<Output = Result<T>>,

@@ -135,6 +135,9 @@ impl ResourceCalls<'_> {
 
     /// Asks the provider for the existing objects of this type that match a filter, up to the limit
     /// in the request.
+    ///
+    /// An event with diagnostics but without an identity is only a remark, and no object. An error
+    /// ends the list, and the reply then has the objects that came before it.
     pub(super) async fn list(&self, asked: &ListRequest) -> Result<Reply<Vec<ListedObject>>> {
         let filter = require_schema(
             self.session.schema.lists.get(self.name),

@@ -36,6 +36,10 @@ pub(super) fn check_enforceable(
 /// failure, which leaves the create interrupted. If it returns an object and the refused request is
 /// known to be this create's, the result gets an error, which taints the object. Otherwise the
 /// result is only in doubt.
+///
+/// `observed.doubt` holds the refusal, and without one the result is returned unchanged. Calls
+/// share a process, so the refused request may be another call's. `senders` says how far the
+/// gateway can tell whose it was.
 pub(super) fn judge_create(
     mut observed: ObservedApply,
     change: &ChangeGuard,

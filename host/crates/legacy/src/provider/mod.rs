@@ -130,6 +130,9 @@ impl Provider for BinaryProvider {
         }
     }
 
+    /// Switches to the session for `config`, which all providers with the same grants and
+    /// configuration share. If the provider reports errors, that session's process is stopped and
+    /// this provider keeps its previous session.
     async fn configure(&self, config: &Value) -> Called<()> {
         listed::check_enforceable(&self.sessions.program, &self.allow)?;
         let session = self.sessions.get(&self.schema, &self.allow, config);
@@ -189,6 +192,10 @@ impl Provider for BinaryProvider {
         Ok(observed.into_reply())
     }
 
+    /// Applies one change, and reports it to the recorder of the gateway's activity if there is
+    /// one. The outputs must be created before the process is chosen, because only a process that
+    /// starts afterwards can write them. `_outputs` and `_running` are guards that have to live
+    /// until the call has ended.
     async fn apply_observed(
         &self,
         type_name: &str,

@@ -63,6 +63,11 @@ impl<'a> ResourceCalls<'a> {
     }
 
     /// Asks the provider to convert a stored object to the current version of its schema.
+    ///
+    /// The provider is asked even if the version is the current one. In that case, attributes that
+    /// the schema no longer has are removed first. `spelled` is null if the record does not fit the
+    /// current type. It tells the gateway which values are sent, and restores their original
+    /// spelling in the answer.
     pub(super) async fn upgrade(&self, stored: &StoredObject) -> Result<Reply<Value>> {
         let unreadable =
             |error| Error::unavailable(format!("cannot use a record that is not JSON: {error}"));
@@ -145,6 +150,10 @@ impl<'a> ResourceCalls<'a> {
     }
 
     /// Asks the provider to plan the change of one object.
+    ///
+    /// The private bytes of a record also hold the object's identity and the types of its dynamic
+    /// attributes. They are unpacked for the request, and packed again for the apply. A null
+    /// `prior` means a create, and a null `proposed` a deletion.
     pub(super) async fn plan(&self, input: &PlanRequest) -> Result<Reply<PlannedObject>> {
         placeholder::refuse_masks(&input.config)?;
         let UnpackedPrivate {
@@ -265,6 +274,9 @@ impl<'a> ResourceCalls<'a> {
 
     /// Converts the response to an apply. Unlike for other calls, the object is kept even if there
     /// are errors, because the change may have been made in part.
+    ///
+    /// A reply without a value means that the provider has failed and returned no object at all. A
+    /// null value means that the object is gone.
     fn decode_apply_response(
         &self,
         input: &ApplyRequest,

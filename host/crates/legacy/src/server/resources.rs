@@ -165,6 +165,10 @@ impl PluginService {
 
     /// Plans the change of one object. The provider is not asked while its settings are unknown,
     /// nor for a deletion unless it wants to plan those.
+    ///
+    /// A null `prior` means a create, and a null `proposed` a deletion. While the settings are
+    /// unknown, a client that allows deferrals is told to ask again. For any other client only a
+    /// create can be planned, with its computed attributes unknown, and everything else fails.
     async fn plan_change(
         &self,
         message: PlanRequest,
@@ -254,6 +258,10 @@ impl PluginService {
 
     /// Applies the change of one object. If this returns an error, Terraform keeps the record as it
     /// was.
+    ///
+    /// With `Ok`, Terraform records the returned object even if `report` has errors. So `Err` is
+    /// the way to keep a new object out of the state, and the user is then told to look for it if
+    /// it may exist.
     async fn apply_change(
         &self,
         message: &ApplyRequest,

@@ -99,6 +99,9 @@ impl PluginService {
 
     /// Ends a call, and returns its diagnostics without secrets. The last running call also gets
     /// the sandbox's refusals that no call has reported.
+    ///
+    /// Call this exactly once after each `begin`, also if the call has failed. Otherwise the count
+    /// of running calls never returns to zero, and refusals are no longer reported.
     pub(super) fn conclude(&self, mut report: CallReport) -> Vec<Diagnostic> {
         report.redact();
         let mut calls = lock(&self.calls);

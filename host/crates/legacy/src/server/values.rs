@@ -129,6 +129,10 @@ impl<'a> ValueCodec<'a> {
 
     /// Advances `rest` past one MessagePack value of the type `kind`, and remembers the dynamic
     /// values in it. The value has been decoded before, which limits its depth.
+    ///
+    /// A dynamic value is remembered with its bytes so that a response can repeat its exact type.
+    /// `position` has the names of the attributes that lead here, and must be built as in `write`.
+    /// Returns `None` if the bytes cannot be read, and `rest` is then unreliable.
     fn collect_msgpack(&mut self, rest: &mut &[u8], kind: &Type, position: &[Name]) -> Option<()> {
         let start = *rest;
         let mut inner = *rest;

@@ -74,6 +74,9 @@ impl Grants {
     /// The entry of `$allow` that `grant` comes from: its template if it has one, and otherwise the
     /// grant without the login that pravo has added. `None` for a login that pravo has added next
     /// to the operator's own credential.
+    ///
+    /// A template is a grant that takes its host from a setting. It is found through its pin, which
+    /// is the grant that records the host that the setting has named.
     pub fn as_written(&self, grant: &Host) -> Option<Host> {
         let is_same_host = |other: &&Host| other.includes(grant) && grant.includes(other);
         let same_host = self.net.iter().filter(is_same_host);
@@ -166,6 +169,9 @@ impl Grants {
     /// Advice on how to make a template whose setting is unset name `host`. It is given if one of
     /// the provider's `variables` names the host, or if the template has a list of requests that a
     /// second grant would lack.
+    ///
+    /// A template is a grant that takes its host from a setting. `variables` are names with their
+    /// values. Returns `None` if no template qualifies, and the caller then suggests a new grant.
     fn advice_repairing(&self, host: &Host, variables: &[(&str, &str)]) -> Option<String> {
         let (setting, variable) = self
             .unset_templates()

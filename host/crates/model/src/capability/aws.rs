@@ -256,6 +256,11 @@ struct Endpoint<'a> {
 impl<'a> Endpoint<'a> {
     /// Reads the service and the region from a host name. `None` if the name is not in one of AWS's
     /// domains.
+    ///
+    /// The labels before the domain are read from right to left. Regions and variants such as
+    /// `dualstack` are skipped, and the first other label is the service. So
+    /// `bucket.s3.eu-west-1.amazonaws.com` has the service `s3` and the prefix `bucket.s3`, and is
+    /// not shared.
     fn of(name: &'a str) -> Option<Self> {
         let mut domains = PARTITIONS
             .iter()

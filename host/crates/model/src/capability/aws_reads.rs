@@ -57,6 +57,9 @@ impl<'a> AwsRequest<'a> {
 
     /// Checks that the request is a read, or that its action is approved. The error holds the
     /// action that needs approval, if that is known.
+    ///
+    /// `Err(None)` means that the request is ambiguous, or is not a read and matches no known
+    /// action. If the request may run several actions, each of them must be a read or be approved.
     pub(super) fn check_read(&self, grants: &Grants) -> Result<(), Option<Action>> {
         let RequestMeaning {
             actions,
@@ -267,6 +270,9 @@ impl<'a> AwsRequest<'a> {
     }
 
     /// Every action that some server could find in the request.
+    ///
+    /// Unlike `meaning`, this never gives up on an ambiguous request. It is used to refuse actions
+    /// that hand out credentials, so a surplus action is safe and a missing one is not.
     fn mentioned_actions(&self) -> Vec<Action> {
         let HttpRequest { path, query, .. } = *self.request;
         let service = &self.signed.scope.service;

@@ -27,6 +27,9 @@ impl HttpRequest<'_> {
 
     /// Whether this request may run a GraphQL mutation. At a path that is named after GraphQL, so
     /// may a request whose document cannot be seen.
+    ///
+    /// At any other path, a request counts only if its method is not `GET`, `HEAD` or `OPTIONS` and
+    /// it visibly has a mutation or a subscription.
     pub(super) fn may_mutate(&self) -> bool {
         let path = decode(self.path.as_bytes()).to_ascii_lowercase();
         let name = path.split_terminator('/').next_back().unwrap_or_default();
@@ -113,6 +116,10 @@ impl GraphqlCall {
 
 /// The word that each definition in a document starts with, or `None` if servers could disagree on
 /// those words.
+///
+/// A definition starts at the beginning, and after each `}` that closes the outermost level. One
+/// that starts with `{` is a query without a keyword, and adds no word. Unbalanced brackets give
+/// `None`.
 fn keywords(document: &str) -> Option<Vec<&str>> {
     let mut found = Vec::new();
     let mut rest = document;

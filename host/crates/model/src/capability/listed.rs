@@ -171,6 +171,11 @@ impl HttpRequest<'_> {
 
     /// The rules that `list` lacks for this request to `site`, which are none if the request is
     /// allowed. `actions` are the actions of AWS that the request may run.
+    ///
+    /// The request is allowed if a rule in the list matches it, if a rule in `reads` matches it and
+    /// it is no GraphQL mutation, or if its well-known service only reads for it. Otherwise each of
+    /// its actions must be approved by name, and a request without actions lacks the rule for its
+    /// path.
     fn missing_rules(
         &self,
         site: &Host,

@@ -187,6 +187,10 @@ impl HttpRequest<'_> {
 
     /// Checks that this request changes nothing, judging by its method or by a granted read rule.
     ///
+    /// A request is stated if a rule in `reads` matches it. Such a rule excuses a method that
+    /// writes, and a read that hands out a credential. It must never excuse a GraphQL mutation or
+    /// an override of the method, because the rule cannot see those.
+    ///
     /// # Errors
     /// If it might write.
     pub fn check_read(&self, grants: &Grants) -> Result<(), Denial> {

@@ -144,6 +144,10 @@ impl HttpRequest<'_> {
 
     /// Judges a request to Kubernetes, where dry runs and self-reviews only read, and connections
     /// to containers do not. The path is relative to the cluster's URL.
+    ///
+    /// After `api/VERSION` or `apis/GROUP/VERSION`, a path is
+    /// `[namespaces/NAMESPACE/]TYPE/NAME/SUBRESOURCE`, so the subresource is the third segment from
+    /// the type on. A path outside the known roots counts as a write.
     fn kubernetes(&self, path: &[&str]) -> RequestEffect {
         let resource = match path {
             ["api", _, "watch", resource @ ..] | ["apis", _, _, "watch", resource @ ..] => resource,

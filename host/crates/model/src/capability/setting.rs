@@ -232,6 +232,11 @@ impl HostSetting {
 
     /// The hosts that a configuration names, as pins on the `terms` of the template. They come from
     /// the attribute, or else the variable, or else the default.
+    ///
+    /// A template is a grant that takes its host from this setting, and a pin is the grant for one
+    /// such host, which the lock file has to approve. The result is empty if none of the three
+    /// sources has a value. A host from the default may be private only if the template says so or
+    /// the host is a loopback address.
     fn pins(
         &self,
         terms: &Terms,
@@ -401,6 +406,10 @@ impl Grants {
     }
 
     /// These grants, with an ordinary one for each host that the configuration names.
+    ///
+    /// Each such host needs an approved pin among these grants, which is a grant that records both
+    /// the host and its setting. The copy without the setting is what requests are checked against,
+    /// since templates and pins allow nothing by themselves.
     pub fn configured(
         &self,
         config: &Value,

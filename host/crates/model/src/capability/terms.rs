@@ -129,6 +129,9 @@ impl Terms {
     }
 
     /// Whether these terms allow everything that `other` does.
+    ///
+    /// Terms with a credential also need the same authority, even if they have none, because the
+    /// authority decides which servers can receive the credential.
     pub(super) fn covers(&self, other: &Self) -> bool {
         (self.tcp, &self.setting) == (other.tcp, &other.setting)
             && self.covers_requests_of(other)

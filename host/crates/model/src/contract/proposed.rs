@@ -84,6 +84,9 @@ fn merge_block(nested: &NestedBlock, prior: &Value, config: &Value) -> Value {
 
 /// Merges a nested block (`is_block`) or a nested attribute. Each configured element is merged with
 /// the recorded one at the same index or key or, in a set, with one that could have come from it.
+///
+/// An unknown record makes the computed attributes in lists and maps unknown too. In a set, each
+/// recorded element is used at most once, and an element without a match is merged with null.
 fn merge_nested(
     nesting: Nesting,
     shape: Shape<'_>,

@@ -10,6 +10,10 @@ use crate::contract::shape::Shape;
 
 /// The paths that force a replacement, sorted and without duplicates. The error is a path that does
 /// not exist, which is a provider bug.
+///
+/// Providers also report paths that have not changed. A path is kept only if its value differs, is
+/// not wholly known, or is write-only and so cannot be compared. A null `prior` is a create, which
+/// replaces nothing.
 pub fn requires_replace(
     shape: Shape<'_>,
     prior: &Value,

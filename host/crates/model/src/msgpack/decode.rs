@@ -332,6 +332,10 @@ impl<'a> Reader<'a> {
     }
 
     /// Skips the next key if it is `name` in its shortest encoding, and returns whether it was.
+    ///
+    /// A name of fewer than 32 bytes is a `fixstr`, whose marker is `0xa0` plus the length. A name
+    /// of up to 255 bytes is a `str8`, which is `0xd9` and one byte of length. With `false` nothing
+    /// is consumed, and the caller decodes the key in full.
     fn skip_key(&mut self, name: &str) -> bool {
         let after = match (self.rest, u8::try_from(name.len())) {
             ([marker, after @ ..], Ok(length @ ..32)) if *marker == 0xa0 | length => after,

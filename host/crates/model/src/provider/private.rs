@@ -37,6 +37,10 @@ pub struct Private {
 
 impl Private {
     /// The bytes that requests, plans and records hold.
+    ///
+    /// Without an identity or dynamic types, these are the provider's own bytes, unless those start
+    /// with the mark and would be misread. Empty JSON stands for a missing identity. States hold
+    /// this format, so it must stay readable.
     pub fn encode(self) -> Vec<u8> {
         let (version, json) = match self.identity {
             Some(identity) => (identity.version, identity.json),

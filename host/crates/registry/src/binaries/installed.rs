@@ -98,6 +98,10 @@ pub struct Binary {
 
 impl Binary {
     /// Loads an installed binary and compares it with the requirement, without reading its package.
+    ///
+    /// The receipt is the file in which `init` has noted where the package is. It is not trusted:
+    /// its hash must be one that the lock file pins, and a development override must still be in
+    /// the user's configuration. The files are compared with that hash later, by `executable`.
     pub(crate) fn load(
         inventory: &Inventory,
         wanted: &ParsedRequirement,

@@ -78,6 +78,11 @@ impl PackageStore {
 
     /// The `h1:` hash of a directory. Its files are read only if they have changed since they were
     /// last hashed.
+    ///
+    /// The result is cached under a stamp, which is a hash of the files' names and metadata. It is
+    /// not cached for files that changed within the last tick of the file system's clock, because a
+    /// further write might leave the stamp the same. So `now` must be taken before the files are
+    /// listed.
     pub fn hash(&self, directory: &Path) -> Result<PackageHash> {
         let now = SystemTime::now();
         let listing = PackageListing::read(directory)?;

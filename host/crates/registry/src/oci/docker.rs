@@ -70,6 +70,10 @@ pub(super) type HelperLogins = HashMap<(String, String), Option<Login>>;
 /// Finds the login for a repository. As in Docker, `DOCKER_AUTH_CONFIG` comes first, then the
 /// host's helper or the default one, and then the file's own entries. Podman's files follow. If a
 /// helper would have to run although there is a `helper_refusal`, that is the error.
+///
+/// `known` caches the helpers' answers, including that a helper has no login, so that none prompts
+/// the user twice. `Ok(None)` means that no source has a login, and the registry is then asked
+/// anonymously.
 pub(super) fn find(
     name: &RepositoryName,
     environment: &Environment,

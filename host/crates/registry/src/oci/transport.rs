@@ -217,6 +217,10 @@ impl Repository<'_> {
     /// Sends a request, and writes the response to a writer from `new_body`. A request to the
     /// registry itself is authenticated, and repeated once if the registry challenges it. A refusal
     /// is then an error.
+    ///
+    /// A request to any other origin, such as an upload location, must never get the login. Only a
+    /// registry on this machine may fall back to plain HTTP, which is then remembered for its host.
+    /// `new_body` may be called for each attempt, so it has to return an empty writer every time.
     pub(super) fn send_into<Body: Write>(
         &self,
         mut request: Request,

@@ -139,6 +139,9 @@ impl ApprovalCarrier<'_> {
     }
 
     /// Sets the approvals in a component's new entry, and returns what its instances ask for.
+    ///
+    /// Without any known instance, all needs of the manifest are asked for. `previous` is `None` if
+    /// there are no approvals to inherit, and then only a bundled provider starts with any.
     fn component(
         &mut self,
         locked: &mut LockedComponent,
@@ -197,6 +200,11 @@ impl ApprovalCarrier<'_> {
     }
 
     /// Sets the approvals of a component's new entry from those of its `previous` entry.
+    ///
+    /// `asked` is what the instances ask for now. A template is a grant that takes its host from a
+    /// setting, and a pin is a host that was approved for such a setting. Nothing that the operator
+    /// has not approved may enter `locked.approved` here, so pins on changed terms wait in
+    /// `renewed_hosts`.
     fn carry_from_component(
         &mut self,
         locked: &mut LockedComponent,
@@ -288,6 +296,10 @@ impl ApprovalCarrier<'_> {
     /// The approvals of a binary behind the gateway. If the specification no longer asks for the
     /// gateway, they are kept, because a removed instance may still have objects to destroy. `init`
     /// withdraws them once it has seen the state.
+    ///
+    /// `None` means that the binary has no approvals for the gateway and asks for none. A new entry
+    /// is `optional`, so that the binary may also run without the gateway, only if the binary was
+    /// locked before and some instance still runs that way.
     fn gateway(&mut self, previous: Option<&LockedBinary>) -> Option<LockedGateway> {
         let kept = previous.and_then(|previous| previous.gateway.clone());
         let Some(asked) = &self.wanted.behind_gateway else {
@@ -313,6 +325,10 @@ impl ApprovalCarrier<'_> {
     /// no tags can lead to a well-known provider's other hosts, so those are noted as unused, and
     /// dropped if the operator prunes. The listed hosts keep the logins that were approved for them
     /// under a wildcard.
+    ///
+    /// Connections are the hosts that the instances' settings have led to, as opposed to those that
+    /// `$allow` asks for. They are returned unchanged if no instance is known, or if any instance
+    /// leaves `net` unset.
     fn connections(&mut self, approved: Grants, asked: &Capabilities) -> Grants {
         let instances = self
             .options

@@ -10,6 +10,10 @@ use pravo_model::capability::{Capabilities, Capability, Grants, Host};
 /// For each approved template that is no longer `asked` for, returns its pinned hosts on the terms
 /// of the template that replaces it. A pin gets wider only through a grant that the operator has
 /// yet to approve.
+///
+/// A template is a grant that takes its host from a setting, and a pin is a host that was approved
+/// for it. An old template and a new one are paired only if each is the other's closest match. The
+/// pins of a template without a partner are not renewed.
 pub(super) fn renewed(approved: &Grants, asked: &Capabilities) -> BTreeSet<Host> {
     let old = templates(approved, asked);
     let new = templates(asked, approved);

@@ -362,6 +362,10 @@ pub(crate) fn resolve_one(
 }
 
 /// Decides which version of a provider to use, and installs it.
+///
+/// The locked version comes first, then the one in `.terraform.lock.hcl`, and then the best that
+/// satisfies the constraints. For a provider that a Terraform module requires, the version from
+/// that file is binding. For any other, it is only preferred.
 fn install_release(
     context: &ResolveContext,
     wanted: &ParsedRequirement,

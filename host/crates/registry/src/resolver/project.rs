@@ -44,6 +44,10 @@ impl ResolveContext {
     /// Decides whether a bundled provider takes the place of its original for a Terraform module.
     /// `None` if there is nothing to decide or to report, as when `$source`, `pravo.lock` or the
     /// user's options have already decided.
+    ///
+    /// With `is_used: false`, the original binary is installed instead, and the note says why.
+    /// `used_so_far` is the version in Terraform's lock file, or else that of the locked binary.
+    /// Outside an upgrade, the bundled provider may replace only exactly that version.
     pub(super) fn stand_in(&self, wanted: &ParsedRequirement) -> Result<Option<StandIn>, Error> {
         let package = &wanted.package;
         let upgrades = self.upgrades(&wanted.package);

@@ -109,6 +109,9 @@ impl ResolveContext {
 
     /// Adds the version in Terraform's file to `noted`, and tells the user if that is not the one
     /// in use. An entry of an earlier release stays as it is until its version changes.
+    ///
+    /// `noted` goes into `pravo.lock`. A later run compares it with Terraform's file to tell
+    /// whether somebody has changed that file since, and only then follows its version.
     pub(super) fn note_terraforms_version(
         &self,
         wanted: &ParsedRequirement,

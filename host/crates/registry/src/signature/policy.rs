@@ -262,6 +262,10 @@ impl<'p> SignaturePolicy<'p> {
     /// Chooses the signer to pin among the verified signatures, or refuses the component. The
     /// signer in the lock file is preferred, then one that needs no approval, and then any that is
     /// allowed.
+    ///
+    /// `is_pinned` says that the manifest is the locked one. The arms go from refusals to
+    /// acceptance, and their order matters: a component is accepted as unsigned only if no signer
+    /// is configured, pinned or required, and no signature is for another manifest.
     fn decide(
         &self,
         findings: &SignatureFindings,

@@ -28,6 +28,9 @@ const AZURE: &str = "pravo cannot take over Azure's logins yet, because the prov
                      obtains its tokens itself; set gateway: false in the $allow of this instance";
 
 impl GatewayService for GenericService {
+    /// Fails, with advice, if the provider would see a credential that no placeholder replaces.
+    /// Otherwise the result is the grant that pravo proposes for the secrets that it has found, or
+    /// empty if there are none. The hosts in `$allow` are added by the caller.
     fn needs(&self, instance: &ProviderInstance<'_>) -> Result<Needs, String> {
         match self {
             Self::Azure => return Err(AZURE.to_owned()),
@@ -107,6 +110,8 @@ impl GatewayService for GenericService {
         Ok(Login::default())
     }
 
+    /// An instance whose grants are all for plain TCP logs in by itself, and so keeps everything.
+    /// Any other instance loses whatever looks like a credential.
     fn redact(&self, instance: &ProviderInstance<'_>, variables: Variables) -> RedactedSettings {
         let mut redacted = instance.unredacted(variables);
         if self.keeps_credentials(instance.asked) {

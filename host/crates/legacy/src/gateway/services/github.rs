@@ -48,6 +48,9 @@ impl GatewayService for Github {
         Ok(needs)
     }
 
+    /// Takes the first that applies: a credential in `$allow`, the block `app_auth`, a token, or
+    /// the login of `gh`. `Secret::None` means that this login adds nothing, because `$allow` has
+    /// the credential or because the provider works anonymously.
     fn login(&self, instance: &ProviderInstance<'_>) -> Result<Login, String> {
         let settings = &instance.settings;
         let api = api_endpoint(&instance.settings)?;

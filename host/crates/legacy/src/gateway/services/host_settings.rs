@@ -17,6 +17,9 @@ pub(crate) fn can_follow_setting(host: &Host) -> bool {
 impl ProviderInstance<'_> {
     /// Finds a setting or variable that names the host of `grant`, and returns an equivalent grant
     /// that refers to it, such as `host: setting: "url"`.
+    ///
+    /// Each setting or variable that is named like a server is tried as the source of the host, the
+    /// settings first. The first whose current value leads to a host that includes `grant` wins.
     pub(super) fn template_for(&self, grant: &Host) -> Option<Host> {
         let config = self.settings.config;
         let settings = config.as_map().into_iter().flatten();

@@ -31,6 +31,8 @@ const HARMLESS: &str = "HELM_DEBUG HELM_DRIVER HELM_BURST_LIMIT HELM_QPS HELM_MA
                         HELM_NAMESPACE KUBECTL_PROVIDER_APPLY_RETRY_COUNT";
 
 impl GatewayService for Kubernetes {
+    /// The cluster's server, together with the settings that select the login, which are approved
+    /// with it. The result is empty if the settings select no cluster.
     fn needs(&self, instance: &ProviderInstance<'_>) -> Result<Needs, String> {
         if self.0 == KubernetesClient::Helm {
             check_helm(&instance.settings)?;
@@ -97,6 +99,9 @@ impl GatewayService for Kubernetes {
         self.context(&instance.settings).ok()??.command_line()
     }
 
+    /// Leaves the process only the address of its server, because pravo adds the login and makes
+    /// the TLS connection. A variable that starts with `KUBE` is dropped even if `$allow` lists it,
+    /// unless it is among the `HARMLESS` ones.
     fn redact(
         &self,
         instance: &ProviderInstance<'_>,

@@ -171,6 +171,10 @@ impl ProviderInstance<'_> {
 
     /// The server that the instance talks to, if there is exactly one. It is looked for in the
     /// settings, or else in the variables, or else in `$allow`.
+    ///
+    /// If the configuration sets any setting for a server, the variables are ignored even if that
+    /// setting is not a valid address. If `$allow` lists hosts, a server that none of its plain
+    /// HTTP hosts includes does not count.
     pub(super) fn server(&self) -> Option<Host> {
         let config = self.settings.config;
         let net = &self.asked.net;

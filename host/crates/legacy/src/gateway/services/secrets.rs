@@ -117,6 +117,9 @@ impl ProviderInstance<'_> {
 
     /// Like [`ProviderInstance::secret_settings`], but a map of headers counts only with its secret
     /// entries.
+    ///
+    /// A map that the schema marks as sensitive counts as a whole, and so does a setting in which
+    /// no single entry can be blamed.
     pub(super) fn secret_values_in(&self, config: &Value) -> Vec<Path> {
         let entries = |path: Path| {
             let members = config

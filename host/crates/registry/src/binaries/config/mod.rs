@@ -116,6 +116,10 @@ impl CliConfig {
     }
 
     /// Fills in unset values from another configuration.
+    ///
+    /// `other` is Terraform's file, which OpenTofu's overrules. Installation methods are never
+    /// merged. If both files have some, those of `other` are kept only for `overruled_exclusion`,
+    /// and its development overrides are dropped.
     fn fill_from(&mut self, other: Self) {
         if self.installation.is_some() {
             self.overruled = other.installation;

@@ -87,6 +87,9 @@ impl TerraformLock {
     }
 
     /// Parses the `provider` blocks of a lock file.
+    ///
+    /// An entry whose list of hashes is missing or empty gets `None`, which accepts any package.
+    /// Hashes that cannot be parsed are dropped, so the set may be empty, which accepts no package.
     fn parse(text: &str) -> Result<Self, ConfigError> {
         let mut entries = Vec::new();
         for item in hcl::parse(text)?

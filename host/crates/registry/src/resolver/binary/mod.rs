@@ -132,6 +132,9 @@ impl<'i> BinaryInstaller<'i> {
     /// Returns the package for this platform, and the address that it was found under. A package
     /// that is already installed or cached is reused. If one has to be fetched and the version is
     /// not pinned, its hashes replace those of `entry`.
+    ///
+    /// `is_pinned` says that the locked version is being kept. A platform without a locked hash is
+    /// then accepted only if `--platform` names it.
     fn obtain_package(
         &self,
         search: &ProviderSearch<'_, BinaryOffer>,
@@ -413,6 +416,10 @@ impl Installer for BinaryInstaller<'_> {
 
     /// Obtains the package of a version, and builds its entry for the lock file, with hashes for
     /// this platform and for those that `--platform` names.
+    ///
+    /// `is_pinned` says that the locked version is being kept, and its hashes with it. Otherwise
+    /// the hashes start afresh, and a note names each platform that has lost its hashes. The entry
+    /// has no approved grants yet, because `carry_over` adds those.
     fn install(
         &self,
         search: &ProviderSearch<'_, BinaryOffer>,

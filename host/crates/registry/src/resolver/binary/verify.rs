@@ -95,6 +95,10 @@ impl ExpectedHashes<'_> {
 
     /// The hash to report if a package matches none of `expected`. `None` if the package matches,
     /// or if that cannot be told before it is unpacked.
+    ///
+    /// `archive` is the package's `zh:` hash and `contents` is its `h1:` hash, each `None` while it
+    /// is not known. If `expected` has an `h1:` hash, a differing archive proves nothing yet, so
+    /// the caller must check again with `contents`.
     fn mismatch(
         &self,
         expected: &Hashes,
@@ -116,6 +120,10 @@ impl ExpectedHashes<'_> {
 impl BinaryInstaller<'_> {
     /// Fetches a package from the first place that offers it. A package under the alias may be the
     /// other registry's build, so it is skipped if it does not match the lock file.
+    ///
+    /// The alias is the same name on Terraform's host. Only a mismatch or a missing hash under the
+    /// alias lets the search go on, and the first of those is reported if nothing else is found.
+    /// Any other failure ends the search, so that a tampered package is not passed over.
     pub(super) fn fetch_first(
         &self,
         search: &ProviderSearch<'_, BinaryOffer>,
@@ -237,6 +245,10 @@ impl BinaryInstaller<'_> {
 
     /// Puts an archive's contents into the cache, unless they are there. Also returns the archive's
     /// hash, if that is known.
+    ///
+    /// The staging directory holds a lock on the release, so it is taken before the cache is
+    /// searched: another run may just be installing the same package. The package enters the cache
+    /// only after the last check, and dropping `staging` removes it otherwise.
     fn unpack(
         &self,
         release: &PlatformRelease<'_>,

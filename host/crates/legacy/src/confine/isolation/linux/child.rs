@@ -101,6 +101,9 @@ impl PreExecSteps {
 
     /// Moves the child into new user and network namespaces, and sends pravo the sockets that
     /// [`NetworkSetup::Namespace`] lists.
+    ///
+    /// `Namespace::prepare` tells the sockets apart only by their order, so both functions must
+    /// change together. This runs between `fork` and `exec`, and must not allocate, lock or panic.
     fn enter_namespace(&self, listeners: usize) -> io::Result<()> {
         // SAFETY: only unsharing the table of descriptors is unsafe.
         unsafe { rustix::thread::unshare_unsafe(UnshareFlags::NEWUSER | UnshareFlags::NEWNET) }?;

@@ -79,6 +79,10 @@ const OPENS: &[(c_long, u8)] = &[(libc::SYS_openat, 2), (libc::SYS_open, 1)];
 const OPENS: &[(c_long, u8)] = &[(libc::SYS_openat, 2)];
 
 /// The filters that keep calls from being executed.
+///
+/// Each filter fails its calls with one error number. The last uses 0, so its calls seem to succeed
+/// but do nothing. `is_reviewed` is false for the plan of a pull request, whose process must not
+/// change the modes, owners or times of files.
 pub(super) fn denying_filters(mode: IsolationMode, is_reviewed: bool) -> Result<Vec<BpfProgram>> {
     let mut ignored = if mode == IsolationMode::Seccomp {
         internet_options()?
@@ -189,6 +193,9 @@ fn unconditional_rules(calls: &[c_long]) -> Rules {
 
 /// A filter that fails every call of the x32 interface, which has its own numbers for many of the
 /// calls that the other filters deny.
+///
+/// The program loads the number of the call, and fails the call with `ENOSYS` if that number is at
+/// least `0x4000_0000`, the bit that marks x32.
 fn without_x32() -> BpfProgram {
     vec![
         instruction(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, 0, 0, 0),
@@ -205,6 +212,10 @@ fn without_x32() -> BpfProgram {
 
 /// Rules for the sockets that can send to any address without `connect`: netlink, Unix datagrams,
 /// and UDP unless it ends at the gateway.
+///
+/// The arguments 0, 1 and 2 of `socket` and `socketpair` are the family, the type and the protocol.
+/// A call is denied if it meets all conditions of any one rule. Outside the Landlock mode, datagram
+/// sockets with the protocol 0 or UDP therefore stay allowed.
 fn local_sockets(mode: IsolationMode) -> Result<Rules> {
     let of_type = |family, kind| {
         SeccompRule::new(vec![

@@ -99,6 +99,10 @@ pub(in crate::confine) fn spawn(
 }
 
 /// Implements [`spawn`], with the system's errors.
+///
+/// `open_ports` is what Landlock lets the process connect to. It is `None`, for all ports, in a
+/// namespace, where no address leads outside. It is empty in the seccomp mode, where the process
+/// never executes `connect` itself.
 fn start(
     policy: &ProcessPolicy,
     setup: &GatewaySetup,
@@ -201,6 +205,10 @@ impl ChildHandshake {
 
     /// Calls `spawn` on a new thread, which `spawn` may confine, while this thread prepares the
     /// child's network. Returns once the child has started its program or failed to.
+    ///
+    /// The outer error says that the isolation has failed, and the inner result is that of starting
+    /// the program. Each side shuts its socket down when it is done, because the other side would
+    /// otherwise keep waiting after a failure.
     fn run<T: Send>(
         self,
         spawn: impl FnOnce() -> io::Result<io::Result<T>> + Send,

@@ -124,6 +124,10 @@ struct PacketHeader {
 }
 
 /// Parses the start of an IPv4 or IPv6 packet that carries TCP or UDP.
+///
+/// The offsets are those of the protocol and the destination address in each version's header. An
+/// IPv4 header states its length in words of four bytes, and both TCP and UDP start with the source
+/// port and the destination port. Returns `None` if the packet is too short.
 fn parse_header(packet: &[u8]) -> Option<PacketHeader> {
     let first = *packet.first()?;
     let (protocol, address, header) = if first >> 4 == 4 {

@@ -37,6 +37,10 @@ pub(super) struct Namespace {
 
 impl Namespace {
     /// Sets up the namespace of a waiting child, with the sockets that it has sent.
+    ///
+    /// `sockets` must be in the order in which the child's `enter_namespace` sends them: the
+    /// routing socket, the packet socket, the UDP socket, and then one TCP socket for each of
+    /// `ports`.
     pub(super) fn prepare(
         process: u32,
         mut sockets: Vec<OwnedFd>,

@@ -190,6 +190,9 @@ impl SocketCallHandler {
         Ok(theirs)
     }
 
+    /// Drops pravo's side of the sockets that the process is done with, so that they do not count
+    /// against `MAX_SOCKETS`. A TCP socket stays only while a read would block, which means that
+    /// the process has neither closed it nor written to it before `connect`.
     fn forget_closed_sockets(&mut self) {
         self.streams.retain(|_, ours| {
             ours.peek(&mut [0])

@@ -40,6 +40,9 @@ const LOGIN_SERVICES: [(&str, &str); 3] = [("sts", "sts"), ("sso", "sso"), ("sso
 pub(crate) struct Aws;
 
 impl GatewayService for Aws {
+    /// The hosts of AWS's partition for the configured region, and the endpoints that the settings
+    /// override. These grants carry the settings that select the login, so that choosing another
+    /// profile or role needs a new approval.
     fn needs(&self, instance: &ProviderInstance<'_>) -> Result<Needs, String> {
         let settings = &instance.settings;
         if let Some(name) = ["http_proxy", "https_proxy"]

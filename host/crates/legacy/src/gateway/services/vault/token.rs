@@ -129,6 +129,9 @@ impl<'a> AuthBlock<'a> {
 
     /// The path in Vault's API at which this method logs in, without the name of a user. Fails if
     /// pravo does not support the method, or if the path is not that of a login.
+    ///
+    /// The plain block `auth_login` has no suffix, and states its own `path`. The check of the path
+    /// must stay strict, because pravo sends this write request even during a plan.
     fn login_path(&self) -> Result<String, String> {
         let block_setting = |name| self.settings.get(name, &[]);
         let path = match self.name.strip_prefix("auth_login_") {
@@ -292,6 +295,9 @@ fn from_helper(settings: &ProviderSettings<'_>) -> Result<VaultToken, String> {
 
 /// Finds the program in `token_helper = "/path"`, which is the only setting in the configuration
 /// file of Vault's command line. The file may be written in HCL or in JSON.
+///
+/// Returns `None` if the setting is missing or empty. This is not a full parser, and pravo runs the
+/// result, so it is an error if a block comment precedes the setting or the setting occurs twice.
 fn parse_token_helper(configuration: &str) -> Result<Option<String>, String> {
     let lines = configuration
         .lines()
