@@ -174,6 +174,8 @@ impl Value {
     }
 
     /// Builds a set by sorting the elements into canonical order and removing duplicates.
+    ///
+    /// Elements with an unknown part are never merged, because they may turn out to differ.
     pub fn set(mut elements: Vec<Value>) -> Self {
         elements.sort();
         elements.dedup_by(|a, b| a == b && a.is_wholly_known());

@@ -263,10 +263,6 @@ impl GrantableSearch<'_> {
     /// `parts` holds the largest grantable paths found so far, and this path's entries are those
     /// from `first` on. A link counts as grantable without being added, so that it does not split
     /// its directory. A path that does not exist yet can be granted too.
-    ///
-    /// Before a panic, the report keeps the last `KEPT_LINES` lines. A panic clears it, and from
-    /// then on it keeps the first lines. The lines after a plain log entry may continue that entry
-    /// and hold secrets, so they are dropped until a JSON entry or a panic comes.
     fn add(&mut self, path: &Path, depth: usize) -> Option<bool> {
         if depth > MAX_DEPTH {
             return None;

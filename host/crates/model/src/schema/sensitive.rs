@@ -69,6 +69,10 @@ fn select<'v>(path: &Path, value: &'v Value, pattern: &str) -> Vec<(Path, &'v Va
 
 /// Adds to `found` the parts of `value`, which is at `path`, that the remaining `steps` of a
 /// pattern select. See [`select`] for the rules.
+///
+/// A step that is not an index, a selector or `*` passes through a list unused, and applies to each
+/// element. A value is selected once the steps run out, or if it is a scalar or unknown and only
+/// `*` steps remain. Null is never selected.
 fn descend<'v>(path: Path, value: &'v Value, steps: &[&str], found: &mut Vec<(Path, &'v Value)>) {
     match (value, steps) {
         (Value::Null, _) => {}

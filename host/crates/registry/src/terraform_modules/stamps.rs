@@ -31,6 +31,10 @@ impl Stamps {
     /// Calls `verify`, unless it has succeeded for the same hash and the same metadata. `listed` is
     /// a time before the metadata was read.
     ///
+    /// `hash` is what the files are expected to have, and `found` is their metadata by name. A
+    /// success is not remembered if a file has changed within the last tick of the file system's
+    /// clock, because a further write might leave its metadata the same.
+    ///
     /// # Errors
     /// Those of `verify`.
     pub fn verify_once<E>(

@@ -124,6 +124,9 @@ impl TerraformHttp {
 
     /// Asks a URL where a module is. Like [`TerraformHttp::get`], but accepts status 204 too.
     /// Without a registry's `login`, the request logs in with `.netrc`.
+    ///
+    /// Returns `None` for status 404. A registry's token is sent only over HTTPS, and a `login`
+    /// without a token sends nothing.
     pub fn pointer(&self, url: &Url, login: Option<Login<'_>>) -> Result<Option<ModulePointer>> {
         let token = match login {
             Some(login) if is_https(url) => login.token,

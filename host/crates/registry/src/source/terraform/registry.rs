@@ -142,6 +142,10 @@ impl<'s> Registry<'s> {
     }
 
     /// Verifies the signature of the checksums. `base` is the URL that `download` came from.
+    ///
+    /// Only OpenTofu's registry may yield `Signer::Unknown`, and only if the user does not require
+    /// signatures. The package is then unsigned, and with outdated keys the caller must have a lock
+    /// file confirm its hash. Any other failure is an error.
     fn signer(&self, base: &Url, download: &Download, checksums: &Document) -> Result<Signer> {
         let keys = download
             .signing_keys
@@ -242,6 +246,9 @@ impl Source<BinaryOffer> for Registry<'_> {
         Err(document.invalid("the list of versions does not end").into())
     }
 
+    /// Asks the registry for the archive's URL, and checks its hash against the file of checksums
+    /// and that file's signature. The archive is not downloaded here. Returns `None` if the
+    /// registry lacks this version or platform.
     fn fetch(
         &self,
         version: &Version,

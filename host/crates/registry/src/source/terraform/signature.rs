@@ -24,6 +24,9 @@ const HAS_EXPIRED: &str = "its signature or the key that made it has expired, wh
 
 /// Returns the ID of the key that signed a document. The keys are in ASCII armor. With `valid_at`,
 /// neither the key nor the signature may have expired by then.
+///
+/// The errors are reasons to show. The caller recognises `UNKNOWN_KEY` and may tolerate it, so an
+/// expired or revoked key must keep an error of its own.
 pub(super) fn verify(
     document: &[u8],
     signature: &[u8],
