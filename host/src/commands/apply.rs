@@ -319,6 +319,9 @@ fn loader(context: &CommandContext, arguments: &ApplyOptions) -> Loader {
 }
 
 /// Shows a plan, asks for approval, and applies it. `on_success` runs before the summary.
+///
+/// A refused or declined plan gives `Done::Failed` and not an error, because the reason has been
+/// printed already. Dropping `pending` then releases the lock without writing anything.
 async fn carry_out(
     context: &CommandContext,
     arguments: &ApplyOptions,

@@ -59,6 +59,10 @@ impl PlanEntry {
     }
 
     /// The entry of a change, with the front end's reason if it is a deletion.
+    ///
+    /// `reason` replaces the cause that would otherwise be derived from the change. An unchanged
+    /// Kubernetes object that is imported gets only its headers, and so does not get a body. The
+    /// body has to be computed before the cause and the remarks, which depend on what it shows.
     pub fn with_reason(
         change: &ResourceChange,
         reason: Option<ShownReason>,
@@ -691,6 +695,9 @@ pub(super) fn explanation(reason: Reason) -> Option<&'static str> {
 }
 
 /// A path up to where it would reveal a value: a key in a sensitive map, or an element of a set.
+///
+/// `hidden` has the sensitive marks of the whole object. The first step is always kept, because the
+/// name of an attribute comes from the schema and is no secret.
 fn public_path(path: &Path, mut hidden: &Marks) -> String {
     let mut text = String::new();
     for step in path.steps() {

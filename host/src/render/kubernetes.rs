@@ -41,6 +41,11 @@ pub(super) fn is_object(type_name: &str, body: Body<'_>) -> bool {
 
 /// Reduces the attributes before and after a change to those that are worth comparing. `object` is
 /// only among them if the manifest does not explain the change. `change` is `None` for drift.
+///
+/// The result is the pair of attributes before and after. A deletion keeps only the essential ones.
+/// An import with an update compares the objects instead of the manifests, if that hides no change
+/// and reveals no secret. Otherwise `object` is added if it alone forces the replacement, or if the
+/// manifests are equal.
 pub(super) fn reduced(body: Body<'_>, change: Option<&ResourceChange>) -> (Value, Value) {
     let Body {
         before,

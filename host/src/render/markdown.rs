@@ -66,6 +66,10 @@ pub(crate) fn full_markdown(plan: &Plan, format: PlanFormat) -> String {
 /// Renders the comment: a title, the warnings, a list of the changes, and the collapsed diff.
 /// Deletions and replacements get room first, and a caution at the top counts those that do not
 /// fit.
+///
+/// The blocks are built in the order of their claim on the comment's size, and the diff gets the
+/// room that remains. The caution is inserted last, because it depends on what has fitted. It
+/// relies on the destructive entries being sorted to the front.
 fn markdown(
     plan: &PlanDocument,
     values: ValueChanges<'_>,

@@ -263,6 +263,10 @@ fn move_entries(moves: &[&ResourceChange], format: PlanFormat) -> Vec<PlanEntry>
 }
 
 /// One line for each of the first changes, and a count of the others.
+///
+/// A summary lists all changes, and so does a list that is only one too long, because the count
+/// would take that line anyway. `verb` and `what` describe the changes in the entry that counts the
+/// others.
 fn listed(
     mut changes: Vec<&ResourceChange>,
     verb: &'static str,

@@ -63,6 +63,10 @@ pub(crate) fn advise_once(diagnostics: &[Diagnostic], sources: &SourceMap) -> Ve
 }
 
 /// Groups the errors that have the same cause. Each group is a list of indexes into `diagnostics`.
+///
+/// Errors have the same cause if they share their code, their severity, their message without the
+/// path, and the positions that more than `MOST_IDENTICAL` labels point to. The indexes in a group
+/// ascend, but the groups are in no particular order. An error without a position is in no group.
 fn groups(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Vec<usize>> {
     let errors = || {
         diagnostics

@@ -76,6 +76,9 @@ impl Program {
 }
 
 /// Runs the command line of this process, if the mode is on.
+///
+/// The mode is on if the program is called `terraform` or `tofu`, or if `PRAVO_AS_TERRAFORM` is
+/// true. `None` means that it is off, and that the caller handles the command line as pravo's own.
 pub(crate) fn main() -> Option<ExitCode> {
     let mut arguments = std::env::args_os();
     let environment = Environment::of_process();

@@ -67,6 +67,10 @@ pub(super) enum StateTask {
 
 /// Translates a command line of Terraform, with the arguments in `TF_CLI_ARGS`. Fails if it has an
 /// option or an operand that the command does not take.
+///
+/// The translation takes each option that it understands out of `options`, so whatever is left at
+/// the end is refused. The words from the environment go first, so that the command line overrides
+/// them.
 pub(super) fn request(
     arguments: impl Iterator<Item = OsString>,
     environment: &Environment,
@@ -204,6 +208,11 @@ impl Translator<'_> {
     }
 
     /// Translates the command with these names and its options, and returns what is to be done.
+    ///
+    /// Each arm has to leave a complete command line of pravo in `line`, even if the task never
+    /// runs it, because the common options are parsed from it. Reading an option also consumes it,
+    /// including in a guard that does not match, and an option that is taken and not used is
+    /// accepted and ignored.
     fn task(&mut self, command: &[&str]) -> Result<Task, Failure> {
         if command == ["version"] || !self.options.take(&["version", "v"]).is_empty() {
             let task = if self.options.switch("json")? {
@@ -435,6 +444,11 @@ impl Translator<'_> {
     }
 
     /// Translates `plan`, `apply`, `destroy` or `refresh`.
+    ///
+    /// Terraform reads every object by default, so this asks for `--refresh=all` unless
+    /// `-refresh=false`, `-minimal-refresh` or `PRAVO_REFRESH_ALL` says otherwise. An operand is a
+    /// saved plan, which gets no refresh option. `-refresh=all` is not a boolean, so it has to be
+    /// taken before `refresh` is read as a switch.
     fn planning(&mut self, name: &str) -> Result<Task, Failure> {
         self.take_parallelism()?;
         self.is_concise = self.options.switch("concise")?;

@@ -67,6 +67,10 @@ impl OpenDelimiters {
 
     /// Consumes a comment, a bracket, an opening quote or one character outside of strings, and
     /// returns the remaining text.
+    ///
+    /// `due` gets the text that closes each opening, followed by the `#` signs that came before it,
+    /// as CUE's raw strings require. Triple quotes have to be tried before single ones. A closing
+    /// bracket is not matched with its opening, because the parser reports that mistake.
     fn step_in_code<'t>(&mut self, text: &'t str) -> &'t str {
         let text = text.trim_start();
         if text.is_empty() || text.starts_with("//") {

@@ -73,6 +73,12 @@ pub struct Init {
 
 /// Resolves and installs the providers and modules, asks for any approvals that they need, and
 /// writes the lock file. With `--check`, fails instead if the lock file would have to change.
+///
+/// Approval comes in three steps, because each needs the one before it: the providers, then the
+/// files and hosts that the code names, and then the connections that the providers' settings lead
+/// to. Each step writes the lock file, so a refusal keeps what was approved before it. With
+/// `--for-validation`, missing approvals lead to an installation without permissions instead of a
+/// question.
 pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
     let terminal = &context.terminal;
     let mut loader = context.loader(&arguments.evaluation);
@@ -295,6 +301,10 @@ async fn approve_providers(
 
 /// Asks about the files and hosts that the specification names, and adds them to the lock file.
 /// Returns whether it has changed.
+///
+/// A refusal fails `init` only if a proposal is required, or if the question has also covered
+/// connections. With `--check`, nothing is asked or written, and only a required proposal is an
+/// error.
 async fn approve_inputs(
     loader: &Loader,
     arguments: &Init,
@@ -336,6 +346,10 @@ async fn approve_inputs(
 
 /// Asks about the clusters and proxies that are not approved yet, and adds them to the lock file.
 /// Returns whether it has changed.
+///
+/// An approval may let a data source be read that names further hosts, so this goes on for up to
+/// `MAX_ROUNDS` rounds. Each round writes the lock file, and a refusal keeps what earlier rounds
+/// have approved.
 pub(crate) async fn approve_connections(
     loader: &Loader,
     question: &mut ApprovalQuestion<'_>,

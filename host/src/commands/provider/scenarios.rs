@@ -199,6 +199,10 @@ impl<'a> Scenario<'a> {
 
     /// Runs the updates if the first apply has succeeded, which `started` says, and destroys the
     /// objects. After a real run without errors, the new recordings replace the old ones.
+    ///
+    /// In a replay, the first failure ends the run. In a real run, the destroy has to run whatever
+    /// has failed, and the working copy is kept if the destroy fails too, because it has the only
+    /// state of the objects that are left.
     fn finish(mut self, started: Result<(), Failure>) -> Result<(), Failure> {
         let original = self.original;
         let converged = started

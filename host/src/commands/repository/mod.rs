@@ -71,6 +71,9 @@ pub(super) async fn run(startup: &Startup, command: &Command) -> Option<Outcome>
     run_or_decline(startup, command).await.transpose()
 }
 
+/// Runs a command in several roots. `Ok(None)` means that the command is for a single root, and has
+/// not been run. `apply` and `show` have to look into their file first, because only its contents
+/// tell whether it is the plan of several roots.
 async fn run_or_decline(startup: &Startup, command: &Command) -> Result<Option<Done>, Failure> {
     let done = match command {
         Command::Init(given) if given.arguments.roots.is_given() => {

@@ -28,6 +28,9 @@ type Side<'i> = Option<&'i DiffValue<'i>>;
 
 /// Compares the top-level attributes of two objects. Unchanged attributes are only counted, unless
 /// `context` names them.
+///
+/// If only one side has an attribute, it is shown by the rules for a whole object, which may leave
+/// out empty values. The width of the labels includes the attributes that are only counted.
 pub(super) fn attributes(
     before: &DiffValue<'_>,
     after: &DiffValue<'_>,
@@ -142,6 +145,9 @@ fn collapse_single_change(mut node: DiffNode) -> DiffNode {
 
 /// Compares two values at the same position. Returns no node if only empty values differ within
 /// them, and two nodes if a collection is replaced by one of another kind.
+///
+/// The check for hidden values has to come first, so that no other arm can print a sensitive value
+/// or its structure.
 fn compare_values(old: &DiffValue<'_>, new: &DiffValue<'_>, style: DiffStyle) -> Vec<DiffNode> {
     let sign = if old == new { Sign::Keep } else { Sign::Change };
     let node = match (&old.shape, &new.shape) {
@@ -410,6 +416,9 @@ fn compare_strings(old: &str, new: &str, depth: usize, style: DiffStyle) -> Diff
 }
 
 /// Compares two documents, unless their structure would not show all that changes.
+///
+/// `None` makes the caller compare the strings as text. That happens if the formats differ, or if
+/// `rest` does, which holds the comments and the keys that may not be strings.
 fn compare_documents(
     old: &EmbeddedDocument,
     new: &EmbeddedDocument,

@@ -31,6 +31,9 @@ fn height(node: &DiffNode) -> usize {
 }
 
 /// The largest height at which nodes can be cut off so that together they fit in `lines`.
+///
+/// `heights` are the numbers of lines of the nodes. Short nodes keep all their lines, and the
+/// others get equal shares of the rest. `usize::MAX` means that everything fits.
 fn share(heights: &[usize], mut lines: usize) -> usize {
     let mut heights = heights.to_vec();
     heights.sort_unstable();
@@ -68,6 +71,10 @@ fn fold(node: &mut DiffNode, lines: usize) {
 
 /// Which nodes fit in `lines`: the shortest members of a struct, or the first elements of a list or
 /// lines of a string.
+///
+/// The result has one flag for each node, in the original order. A node counts with at most `share`
+/// lines, because the caller folds it to that height. Removed members are chosen first, and a node
+/// that forces a replacement is kept even if it does not fit.
 fn kept(nodes: &[DiffNode], heights: &[usize], share: usize, lines: usize) -> Vec<bool> {
     let mut order: Vec<usize> = (0..nodes.len()).collect();
     if nodes.iter().all(|node| node.path().is_some()) {

@@ -130,6 +130,10 @@ impl DiffNode {
     }
 
     /// Calls `found` with the steps to each change.
+    ///
+    /// `steps` is the path to this node's parent, and is the same again on return. The walk
+    /// descends only while every changed child has a path, so a list with an added element or a
+    /// string with changed lines counts as one change.
     fn visit_changes<'n>(&'n self, steps: &mut Vec<&'n str>, found: &mut impl FnMut(&[&str])) {
         steps.push(self.path().unwrap_or_default());
         let changed = || {

@@ -225,6 +225,10 @@ fn may_declare_paths(root: &Root) -> bool {
 /// Fails if the address of a module would also select resources outside the module. For example,
 /// `module.aws_instance` has the address `aws_instance`, which also covers the resources of that
 /// type next to the module.
+///
+/// `module` is pravo's address for the module that `text` names. A record below that address lies
+/// outside the module if its type is one of the module's segments, and does not appear again after
+/// them. Addresses without a record are not checked, because their type is not known.
 fn check_is_module(
     text: &str,
     module: &Address,

@@ -183,6 +183,10 @@ pub(super) fn note_skipped_stage(loader: &Loader, error: &Error) {
 
 /// Evaluates the provider instances, and adds the clusters, proxies and hosts that they need in
 /// this environment to a copy of the lock file.
+///
+/// Nothing is written and nobody is asked: the result is a proposal. The specification is evaluated
+/// only if some entry may depend on it. A component's unused approvals are only pointed out,
+/// because other tags or machines may need them.
 async fn extend_lock(loader: &Loader, lock: &LockFile, data: Data) -> Result<ExtendedLock, Error> {
     let mut entries: Vec<_> = lock.components().cloned().collect();
 
@@ -426,6 +430,11 @@ fn selected_context(
 ///
 /// Earlier hosts stay approved, because other tags may select them. The configuration of the last
 /// apply adds no approvals, and only marks hosts as used.
+///
+/// A template is a host grant that takes its host from a setting or a variable, and a pin is the
+/// approval of one host for that template. An invalid setting is an error only for an instance in
+/// the specification. Whenever the hosts are not all known, `usage` must become partial, so that no
+/// approval is reported as unused.
 fn pin_hosts(
     loader: &Loader,
     entry: &mut LockedComponent,

@@ -40,6 +40,10 @@ struct BinaryUsage {
 
 /// Adds what the instances of a binary need to the approvals in `entry`. If the binary is approved
 /// both with and without the gateway, this withdraws the way that no instance uses.
+///
+/// `gateway.optional` is the approval to run without the gateway. Nothing is withdrawn while
+/// instances may be missing, or while the code still has an `$allow` for that way, which other tags
+/// may turn into an instance. An entry without any gateway approval is left alone.
 pub(super) fn extend(
     loader: &Loader,
     root: &LoadedRoot,
@@ -186,6 +190,10 @@ fn check_isolation(
 
 impl BinaryUsage {
     /// Works out from their settings what the instances of a binary need. No provider is started.
+    ///
+    /// If the needs of an instance cannot be worked out, that is an error only if the specification
+    /// has the instance and its settings are final. Otherwise the instance counts with what its
+    /// `$allow` asks for, and the result is partial.
     fn of(
         loader: &Loader,
         instances: &FoundInstances,

@@ -149,6 +149,10 @@ impl Installation {
 
     /// Stores the modules, the providers and their schemas in the cache. Unless `is_approved`,
     /// binaries are asked for their schemas without any grant.
+    ///
+    /// `schemas` must get exactly one element for each provider, in order, because the two lists
+    /// are zipped. `None` means that no schema is stored along with the package. The schema of an
+    /// approved binary depends on its variables, and goes into `variants` under their key instead.
     async fn install(&self, loader: &Loader, is_approved: bool) -> Result<(), Error> {
         let host = wasm_host(loader)?;
         let mut schemas = Vec::new();

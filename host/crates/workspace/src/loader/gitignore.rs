@@ -101,6 +101,10 @@ impl GitIgnore {
 
     /// Makes Git ignore `file`, and warns if that fails. `companion` is a suffix that gives the
     /// name of a second file to ignore.
+    ///
+    /// Git is asked before and after the rule is written, because a rule has no effect on a tracked
+    /// file. A file that the user has listed with `!` is left alone without a warning. If Git
+    /// cannot answer, the rule is assumed to work.
     fn add(&self, file: &Path, companion: Option<&str>, rules: RulePlacement) {
         let directory = file.parent().and_then(|parent| parent.canonicalize().ok());
         let Some((directory, name)) = directory.zip(file.file_name()) else {

@@ -16,6 +16,10 @@ const MAX_FILE_BYTES: u64 = 1 << 10;
 impl Loader {
     /// Reads the root, with a reader that `adjust` may change, and selects the workspace if it is a
     /// project.
+    ///
+    /// A project may be loaded twice, because its `cloud` block or its stages can decide the
+    /// workspace, and its CUE code can read that as the tag `workspace`. So `adjust` may be called
+    /// more than once.
     pub(crate) fn parse_with(&self, adjust: impl Fn(Reader) -> Reader) -> Result<Root, Error> {
         let load =
             |reader| Ok::<_, Error>(Root::load_with(adjust(reader), &self.parameters.options())?);
@@ -69,6 +73,11 @@ impl Loader {
 
     /// The workspace that the operator has selected: as a stage, by its own name, or earlier with
     /// `terraform workspace select`. The command line takes precedence over the environment.
+    ///
+    /// `None` means that nothing selects a workspace, which is not the same as selecting `default`.
+    /// If a stage and a workspace are both named, they have to agree, except that the tag
+    /// `workspace` overrides `PRAVO_STAGE`. The saved selection counts only if nothing else names a
+    /// workspace.
     pub(crate) fn selected_workspace(&self) -> Result<Option<WorkspaceSelection>, Error> {
         let request = self.parameters.stage.request(self.environment());
         let has_tag = !workspace_tags(self)?.is_empty();

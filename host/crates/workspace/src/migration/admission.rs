@@ -26,6 +26,10 @@ pub(crate) struct ImportAdmission {
 impl Workspace {
     /// Decides whether `tfstate` may be imported into the state `view`, and how. `fetched` says
     /// which backend it came from, and is `None` for a state from a file.
+    ///
+    /// The default admission adds the missing records and stores no annotations. It is returned for
+    /// a root that is not a Terraform project, and for an empty state that must not take the place
+    /// of the one that was imported.
     pub(crate) fn admit_import(
         &self,
         tfstate: &Tfstate,
@@ -95,6 +99,10 @@ impl Workspace {
 
     /// Finds the backend of the state that is being imported. Returns the backend, the status to
     /// bind it with, and what is known about the state there, including its owner.
+    ///
+    /// A state from a file is confirmed only if the backend has a state of the same lineage.
+    /// Otherwise the lookup is `Absent`, even if the backend could not be read, so that a file can
+    /// be imported without access to the backend.
     fn find_in_backend(
         &self,
         tfstate: &Tfstate,

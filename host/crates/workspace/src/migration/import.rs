@@ -40,6 +40,11 @@ pub struct Imported {
 impl Workspace {
     /// Imports the objects of `tfstate` into pravo's state, in one transaction. `fetched` says
     /// which backend it came from, and is `None` for a state from a file.
+    ///
+    /// The admission is decided under the lock, and says whether records are only added, are merged
+    /// with a later version, or have merely moved to another backend. In a Terraform project, any
+    /// object that cannot be imported fails the whole import. Other roots import what they can, and
+    /// count the rest as remaining. No transaction is written if nothing would change.
     #[doc(hidden)]
     pub async fn import_tfstate(
         &self,

@@ -44,6 +44,10 @@ pub struct TfstateStatus {
 impl Loader {
     /// Saves the backend that the block and the values of `-backend-config` name. From then on,
     /// the state is next to Terraform's.
+    ///
+    /// `change` matters if the backend has another place than at the last `init`. The file that
+    /// names the backend is written last, so that an interrupted migration still finds the old
+    /// backend when it is run again.
     #[doc(hidden)]
     pub async fn init_backend(
         &self,
@@ -137,6 +141,10 @@ impl Loader {
 
     /// Compares the selected state with Terraform's. Unless `imports` is set, a synced Terraform
     /// state is only checked, and its changes are not read into the view.
+    ///
+    /// A synced state's problem is returned in the status, so that the caller can still run a
+    /// repair. For any other state, the problem is that Terraform's state has something which was
+    /// not imported.
     fn check_tfstate(&self, imports: bool) -> Result<TfstateStatus, Error> {
         let backend = initialised_backend(self)?;
         let SelectedState {
@@ -175,6 +183,10 @@ impl Loader {
 }
 
 /// The backend of the last `init` with its `-backend-config`, unless the block has changed since.
+///
+/// If pravo has run that `init`, the block has to equal the one that was saved with it. Terraform's
+/// file does not keep the block, so there it is enough that the block agrees with the saved
+/// settings.
 fn still_valid(last: &InitFile, block: Option<&Backend>) -> Option<Backend> {
     match &last.pravo {
         Some(extension) if extension.block.as_ref() == block => last.backend(),

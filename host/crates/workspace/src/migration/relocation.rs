@@ -30,6 +30,11 @@ const MIGRATE: &str = "init -migrate-state";
 ///
 /// `old` is `None` if there was no backend block. `syncs` says whether the workspaces that pravo
 /// has not stored yet count as synced.
+///
+/// Terraform's states are copied before pravo's are moved. A store that only mirrors a synced
+/// Terraform state is moved only if the new place is free, and is usable at the old place again
+/// afterwards. Every step has to be repeatable, because running the command again is how an
+/// interrupted move is finished.
 pub(super) async fn migrate(
     loader: &Loader,
     old: Option<Backend>,

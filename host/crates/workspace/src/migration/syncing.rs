@@ -45,6 +45,10 @@ impl Loader {
     }
 
     /// Writes what Terraform's state lacks, and turns syncing on. Returns its place and its serial.
+    ///
+    /// A state that is synced already is settled: Terraform's changes are taken, and pravo's are
+    /// written. Otherwise Terraform's state is replaced by pravo's records, which is refused if it
+    /// has anything that pravo has not imported.
     pub fn sync_tfstate(&self) -> Result<(String, u64), Error> {
         self.trust().allow_state_changes()?;
         let project = RootWithState::open(self)?;

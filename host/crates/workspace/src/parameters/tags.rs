@@ -69,6 +69,9 @@ impl TagFile {
 }
 
 /// Tells JSON and YAML from `NAME=VALUE` by the first line, because a pipe has no extension.
+///
+/// `None` means lines of `NAME=VALUE`. A first line that starts with `{` but is not valid JSON
+/// counts as YAML, and so does one with a colon before any equals sign.
 fn data_format(text: &str) -> Option<Format> {
     let first = text
         .split(['\n', '\r'])

@@ -106,6 +106,9 @@ impl BinaryPackage {
             .unwrap_or_default()
     }
 
+    /// Where an instance with this configuration keeps its objects. The answer may come from
+    /// variables and files outside the configuration, so it is `None` if pravo may not inspect
+    /// those, and also if the schema is not available.
     pub(super) fn location(&self, allow: &InstanceAllow, config: &Value) -> Option<Location> {
         let schema = self.schema().ok()?;
         if !self.may_inspect(allow, config) {
@@ -140,6 +143,9 @@ impl BinaryPackage {
 
     /// Keeps the components that start from now on away from the files that an instance's login
     /// comes from.
+    ///
+    /// This only matters for an instance behind the gateway, and only if some provider is granted
+    /// files. Components that are already running are not affected.
     pub(super) fn conceal_login(&self, allow: &InstanceAllow, config: &Value) {
         let has_file_grants = self
             .sandbox
@@ -372,6 +378,10 @@ impl BinaryPackage {
 
     /// Takes the schema from the cache. It is requested from the provider itself if that is
     /// reattached, was rebuilt, or has other variables now.
+    ///
+    /// A binary that nobody has approved yet gets no variables, so its schema is the variant
+    /// without a key. For a pull request, the request runs behind the gateway, with no files and
+    /// only the variables that are approved there.
     fn load_schema(&self) -> Result<ProviderSchema, ProviderFailure> {
         let Some(installed) = &self.installed else {
             return wait_for(

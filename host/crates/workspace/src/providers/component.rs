@@ -227,6 +227,9 @@ impl ComponentPackage {
 
     /// Where an instance with this configuration keeps its objects. If the provider uses a
     /// kubeconfig, the selected server takes the place of the settings that select it.
+    ///
+    /// The grants only say which variables count, and nothing is started with them. So an `$allow`
+    /// that asks for too much falls back to the approved grants here, and is refused by `provider`.
     pub(super) fn location(&self, allow: &Allow, config: &Value) -> Option<Location> {
         let schema = self.schema().ok()?;
         let locked = &self.pinned.locked;
@@ -320,6 +323,11 @@ impl ComponentPackage {
 
     /// Creates a provider with the grants in `allow`. This blocks if the component has to be
     /// compiled.
+    ///
+    /// `allow` is the text of the instance's `$allow`, and the call fails if it asks for more than
+    /// is approved. The component is kept away from the credential files of the other providers,
+    /// unless it is a bundled provider in a reviewed root. For a pull request, `Trust::restrict`
+    /// makes every file grant read-only.
     pub(super) fn provider(&self, allow: &str) -> Result<Arc<dyn Provider>, ProviderFailure> {
         let name = &self.name;
         let locked = &self.pinned.locked;

@@ -48,6 +48,11 @@ enum ProviderPackage {
 impl LockedProviders {
     /// Looks up the requirements in the lock file and the cache. A component is verified before its
     /// hash is returned or it is started.
+    ///
+    /// The result has an entry for each provider of the inventory, for each provider in
+    /// `TF_REATTACH_PROVIDERS`, and for the built-in provider. The approvals of all providers are
+    /// collected before any provider exists, because each must be kept away from the credential
+    /// files of the others.
     pub(crate) fn load(
         loader: &Loader,
         mut requirements: Vec<Requirement>,
@@ -355,6 +360,9 @@ impl Providers for LockedProviders {
             .unwrap_or_default()
     }
 
+    /// The names of the credentials that the instance's host grants add to its requests. A
+    /// component without `net` in its `$allow` has the hosts of its manifest. A binary has such
+    /// credentials only behind the gateway.
     fn granted_credentials(&self, binding: &ProviderBinding) -> Vec<String> {
         let allow = InstanceAllow::parse(&binding.allow).unwrap_or_default();
         let written = allow.capabilities.net.as_ref();

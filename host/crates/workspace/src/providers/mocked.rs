@@ -20,6 +20,11 @@ use crate::loader::scratch::{Access, Scratch};
 use crate::{Error, Loader};
 
 /// Refuses the providers that could reach more than the test's [`Access`].
+///
+/// `required` lists the providers that the test runs instead of mocking them. Next to mocks, only a
+/// component with no grant but the clock and random numbers may run. In a recording or a replay,
+/// all requests have to pass through pravo, and no file may be written. A test with real providers
+/// has no such limits, and a pull request is always refused.
 pub(crate) fn check_unmocked(
     loader: &Loader,
     access: &Access,

@@ -167,6 +167,10 @@ pub fn required_by_state(
 
 /// The providers that a state uses. Records from a synced Terraform state come without their
 /// instances.
+///
+/// A binding is a package together with an `$allow`. The result has one for each stored instance,
+/// so it may have duplicates. In a synced state, a package without any instance gets the binding of
+/// its first record.
 pub(crate) fn bindings_in(state: &dyn StateView) -> Result<Vec<ProviderBinding>, StateError> {
     let mut bindings: Vec<_> = state
         .instances()?

@@ -67,6 +67,11 @@ impl SchemaRequest {
 
     /// The request for a binary. It has the approved variables that any of the `instances` asks
     /// for, or all approved variables if no instances are known.
+    ///
+    /// Besides those, a binary gets the usual variables of its provider, such as the ones for its
+    /// login. In `env`, `None` means only the usual variables, a list adds to them, and an empty
+    /// list takes them away. So the request has an empty list only if every instance has one. It
+    /// runs behind the gateway if the binary or any of the variables is approved only there.
     pub(crate) fn of_binary(
         locked: &LockedBinary,
         instances: &[InstanceAllow],

@@ -204,6 +204,10 @@ impl RootApply<'_> {
         RootResult::new(self.review, outcome)
     }
 
+    /// Locks the root, plans it again with the real outputs of the roots that it reads, and applies
+    /// that plan if the review covers it or the user approves it. The lock is held from the new
+    /// plan until the end. An `Err` has not been shown to the observer yet, because the caller may
+    /// give the root another turn instead.
     async fn plan_and_apply(&self) -> Result<RootResult, Error> {
         let name = &self.review.name;
         let loader = self.repository.loader_of(self.index)?;
@@ -267,6 +271,10 @@ impl RootApply<'_> {
     }
 
     /// Says how the `current` plan of a root goes beyond the `reviewed` one, if it does.
+    ///
+    /// `None` means that the plan may be applied without a question. If the review had no plan or
+    /// an empty one, any change goes beyond it. Otherwise, changed code and another run on the
+    /// state count too, even if the planned changes look the same.
     fn compare(
         &self,
         workspace: &Workspace,

@@ -98,6 +98,9 @@ fn root_at(base: &Loader, directory: &Path) -> Result<RepositoryRoot, Error> {
 }
 
 /// The roots in and below `top`. Terragrunt's units are added to `left_out`.
+///
+/// A directory with a lock file or a state is always a root. Any other has to look like one, and
+/// must not be used by another directory that was found here.
 fn roots_below(
     base: &Loader,
     top: &Path,

@@ -220,6 +220,10 @@ struct PublishersOfRoot {
 }
 
 impl Publishers for PublishersOfRoot {
+    /// The outputs that the reader gets in place of those in `state`. `None` lets it read the state
+    /// itself. Each call records the link, and fails if a possible owner has not had its turn, in
+    /// which case the reader is noted for another turn. A root whose states are unknown is waited
+    /// for, but never supplies outputs.
     fn outputs(&self, state: &StateIdentity) -> Result<Option<Arc<RootOutputs>>, Error> {
         let links = &self.links;
         let owners = links.possible_owners(self.reader, state);

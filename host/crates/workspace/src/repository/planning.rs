@@ -157,6 +157,10 @@ impl Repository {
         }
     }
 
+    /// Plans one root in its turn, and shares its planned outputs with the roots that read it.
+    /// `Turn::Stopped` keeps those roots from being planned, which also happens after a valid plan
+    /// whose outputs cannot be told in advance. `Turn::Again` has to be returned before the
+    /// observer is told anything, so that a root is shown only once.
     fn plan_root(
         &self,
         index: usize,
@@ -251,6 +255,10 @@ impl Repository {
     }
 
     /// The review of a root that has not been planned. `statuses` has those of its prerequisites.
+    ///
+    /// The root is skipped, which is the default status, after an interrupt or if a prerequisite
+    /// has failed or was skipped. Otherwise it is postponed until the prerequisites without planned
+    /// outputs have been applied.
     fn review_without_turn(
         &self,
         index: usize,
@@ -308,6 +316,9 @@ impl RootReview {
 }
 
 /// Encodes a plan if it will be needed again. That takes much less memory than the plan does.
+///
+/// A plan that violates a policy is never kept. A plan for the same command's apply stays in
+/// memory, so it keeps its secrets, and is dropped if it is empty.
 fn keep(
     workspace: &Workspace,
     plan: &CheckedPlan,

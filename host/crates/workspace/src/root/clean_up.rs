@@ -34,6 +34,9 @@ impl Conversation for WithoutResources {
 
     /// The next batch of events, without the resources and without the events that only concern
     /// resources.
+    ///
+    /// An `Event::Relations` describes the body that follows it, so it is held back, and is dropped
+    /// if that body is a resource. The only rules that pass are those that run before a destroy.
     fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>> {
         let mut batch = self.conversation.advance()?;
         for event in std::mem::take(&mut batch.events) {

@@ -71,6 +71,10 @@ impl UnlinkedRoot {
     }
 
     /// Like [`UnlinkedRoot::read`], and lets the caller adjust the root before it is evaluated.
+    ///
+    /// The root is first parsed strictly. If its only errors are about tags, it is parsed again
+    /// with unknown tags allowed, and is accepted if its policies declare all of those. So `adjust`
+    /// must not rely on the strict parse having succeeded.
     pub(crate) fn read_with(
         loader: &Loader,
         adjust: impl FnOnce(&mut Root),

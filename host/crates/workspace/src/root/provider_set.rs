@@ -67,6 +67,9 @@ impl ProviderSet {
         Self::load(loader, required)
     }
 
+    /// In a test, the result combines the mocks with the providers that the test runs. Otherwise,
+    /// providers that the caller has supplied take the place of the locked ones. Unlike `of`, this
+    /// does not compare the requirements with `.terraform.lock.hcl`.
     pub fn load(loader: &Loader, required: Vec<Requirement>) -> Result<Self, Error> {
         // This check also prevents the specification from embedding credential files, so it runs
         // even if the caller supplies the providers.

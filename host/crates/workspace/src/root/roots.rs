@@ -138,6 +138,10 @@ impl OtherRoots {
 
     /// Like [`OtherRoots::read`], but for a destroy. Values that are no longer published are taken
     /// from those remembered in the state `own`.
+    ///
+    /// A root that cannot be read, or that publishes nothing, causes only a warning, so that the
+    /// destroy can go on. Its values are then the remembered ones, in which sensitive values are
+    /// unknown, or are unknown as a whole if nothing was remembered.
     pub(crate) fn read_for_destroy(
         loader: &Loader,
         settings: &RootSettings,

@@ -76,6 +76,10 @@ pub(crate) fn in_workspace(mut settings: RootSettings, root: &Root) -> RootSetti
 }
 
 /// Checks the settings as they are written, and returns those that apply in the root's workspace.
+///
+/// For a pull request, the guard compares the written settings with those of the target branch in
+/// the same workspace. That has to happen before the workspace's suffix is added to the state,
+/// because the guard adds the suffix of a stage itself.
 pub(super) fn admit_settings(
     loader: &Loader,
     root: &Root,
@@ -190,6 +194,9 @@ fn check_former_workspace(
 
 /// Falls back to the default state file when the settings cannot be evaluated because of `error`.
 /// Returns `error` unless it is certain that the root uses that file.
+///
+/// This lets the state of a root with errors still be read and repaired. Every doubt has to keep
+/// the error, because the command would otherwise work on the wrong state.
 fn default_state(loader: &Loader, mut error: Error) -> Result<SelectedState, Error> {
     let is_project = is_project(loader.directory());
     let selected = if is_project {

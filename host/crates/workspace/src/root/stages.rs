@@ -30,6 +30,10 @@ impl Loader {
 }
 
 /// Fails unless it is clear which stage the operator means, and `state` can be that stage's own.
+///
+/// A root that lists stages needs one to be selected. In a Terraform project without that list, a
+/// stage is a workspace, which has to exist. Any other root accepts a stage only as the value of
+/// its own tag `stage`.
 pub(super) fn check_choice(
     loader: &Loader,
     root: &Root,

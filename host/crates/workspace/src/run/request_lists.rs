@@ -39,6 +39,10 @@ impl ReplacementStep {
 
 /// Fails if a list would stop a replacement after its old object has been destroyed. Returns
 /// warnings for the steps that cannot be checked.
+///
+/// A list is the `requests` of a host in `$allow`, which limits what a provider instance may send.
+/// Whether it allows a step is forecast from the requests that the state has recorded for such
+/// changes. Only a certain refusal is an error, and the error then includes the warnings.
 pub(super) fn check_replacements(
     workspace: &Workspace,
     plan: &Plan,

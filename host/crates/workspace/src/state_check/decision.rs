@@ -238,6 +238,10 @@ fn other_owner(facts: &StateFacts, origin: &TfstateVersion) -> Option<Finding> {
 
 /// Decides how to import `candidate`, or returns the finding that forbids it. `Ok(None)` means that
 /// the import would add nothing.
+///
+/// The candidate continues pravo's state if it has the lineage that was imported or exported
+/// before. A state with another lineage is never merged into imported records. The order of the
+/// arms matters: each assumes that the cases above it have been ruled out.
 fn decide_import(
     facts: &StateFacts,
     candidate: &ImportCandidate,
@@ -344,6 +348,11 @@ fn check_used_state(facts: &StateFacts, last: u64) -> Option<Finding> {
 
 /// Checks a state that has no transactions. Returns the signs that it is not really new, but that
 /// its objects are recorded somewhere else or were lost.
+///
+/// The strongest evidence comes first and ends the search: a Terraform state that was not imported,
+/// what this checkout has seen at the same place, and a state from before the root had stages. The
+/// remaining signs are all collected. With `is_importing`, signs of Terraform's state and of other
+/// workspaces are not reported.
 fn check_empty_state(facts: &StateFacts, is_importing: bool) -> Vec<Finding> {
     if !is_importing && let Some(finding) = find_unimported(facts) {
         return vec![finding];

@@ -137,6 +137,10 @@ impl StateCheck<'_> {
     }
 
     /// Relates a state that this checkout has used before to the selected state `view`.
+    ///
+    /// A state at another place is opened only if it could have been left behind: the selected
+    /// state is empty, and the other one may belong to the same stage and workspace. Otherwise
+    /// `contents` keeps its default, which assumes that there are records.
     fn seen(self, known: &KnownState, view: &dyn StateView) -> Result<SeenState, StateError> {
         let place = self.place();
         let last = view.last_transaction()?;

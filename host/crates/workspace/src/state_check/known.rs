@@ -185,6 +185,10 @@ impl KnownStates {
     }
 
     /// Remembers a state if it has transactions and has changed since it was last seen.
+    ///
+    /// The new entry replaces the one for the same place. It also replaces those with the same ID
+    /// and stage, because that state has moved here and must not be reported as left behind.
+    /// Nothing is remembered for a pull request, and a failure to write the file is ignored.
     pub(super) fn remember(
         &mut self,
         place: KnownPlace,

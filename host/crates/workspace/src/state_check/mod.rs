@@ -135,6 +135,10 @@ impl StateCheck<'_> {
     }
 
     /// Like [`StateCheck::check`], for a command that compares Terraform's backends itself.
+    ///
+    /// A state that passes without a finding is remembered as the one that this checkout has seen.
+    /// A provisional view is never remembered, because its last transaction has only been pulled
+    /// from Terraform's state into memory.
     pub(crate) fn check_for_any_backend(
         self,
         view: &dyn StateView,

@@ -58,6 +58,10 @@ impl StateCheck<'_> {
 
     /// Repeats [`StateCheck::check_predecessor`] just before an apply, and writes the owner file.
     /// Returns the binding for the apply to store, if the state lacks it.
+    ///
+    /// The predecessor is the Terraform state that was imported, and the binding names its backend.
+    /// Only a plan with changes claims the predecessor, and reading it confirms the binding. A
+    /// synced state is only checked, because syncing maintains its owner file and binding.
     pub(crate) fn claim_predecessor(self, plan: &Plan) -> Result<Option<Annotation>, Error> {
         if !self.can_have_predecessor() {
             return Ok(None);

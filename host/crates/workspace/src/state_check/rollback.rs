@@ -22,6 +22,11 @@ pub(crate) struct OutdatedReads(HashSet<Timestamp>);
 
 impl StateCheck<'_> {
     /// `None` unless the state has gone back, and has records that nobody has read or marked since.
+    ///
+    /// The state has gone back if its history no longer has the transaction that this checkout last
+    /// saw. A resource counts as read again only if both its read and the last transaction are
+    /// later than that lost transaction. `OutdatedReads::mark` later recognises the unread records
+    /// by their unchanged read times.
     pub(crate) fn outdated_reads(
         self,
         view: &dyn StateView,

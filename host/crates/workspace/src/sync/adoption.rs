@@ -66,6 +66,11 @@ pub(crate) fn variable(loader: &Loader) -> Result<Option<bool>, Error> {
 
 /// Decides whether a state that does not exist yet starts as a synced state. If so, returns the
 /// backend to follow, and the text of Terraform's state if there is one.
+///
+/// An explicit request is not needed if the team already syncs, as the owner file next to
+/// Terraform's state, pravo's mark in that state, or a synced sibling workspace shows. An encrypted
+/// state is never synced. Without a request, a backend that cannot be read gives `None` instead of
+/// an error.
 pub(super) fn find(syncer: &Syncer) -> Result<Option<(Backend, Option<String>)>, Error> {
     let loader = &syncer.loader;
     let file = InitFile::read(&syncer.loader)?;

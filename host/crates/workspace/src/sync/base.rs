@@ -157,6 +157,9 @@ impl SyncBase {
     }
 
     /// Whether the entry at `address`, or its absence, is the same as when the states last agreed.
+    ///
+    /// An entry is one resource instance in Terraform's state. An address that the base does not
+    /// know counts as having had no entry.
     pub(super) fn has_entry(&self, address: &Address, entry: Option<&TfstateEntry>) -> bool {
         let agreed = self
             .entries

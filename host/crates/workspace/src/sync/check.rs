@@ -26,6 +26,11 @@ const TURN_OFF: &str = "turn this off with pravo state sync-tfstate --off";
 impl Syncer {
     /// Refuses a plan that Terraform's state could not follow. Otherwise returns warnings, for
     /// example if that state is locked or lacks earlier changes.
+    ///
+    /// This uses Terraform's state as the last view has read it. A plan is refused if pravo's state
+    /// is encrypted, if a resource would have no block in a `.tf` file, or if the plan destroys an
+    /// object that its entry may protect. Terraform's lock is queried only if nobody holds pravo's,
+    /// because a run of pravo holds both.
     pub(crate) fn check_plan(
         &self,
         root: &Root,
@@ -137,6 +142,10 @@ fn require_unprotected(text: Option<&str>, plan: &Plan) -> Result<(), Error> {
 
 /// Fails if the plan would leave a resource in the state that no `.tf` file declares, because
 /// Terraform would destroy it.
+///
+/// The resources that the plan creates, moves or imports are always checked. The existing records
+/// are checked only by a plan of the whole root, and only if the root is not a plain Terraform
+/// project.
 fn require_blocks(root: &Root, view: &dyn StateView, plan: &Plan) -> Result<(), Error> {
     let Some(tree) = root.project() else {
         return Err(refusal("this root has no .tf files in use", TURN_OFF));

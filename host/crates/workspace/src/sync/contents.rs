@@ -11,6 +11,9 @@ use serde_json::{Value as Json, json};
 use super::base::is_empty;
 
 /// A hash of the managed objects and the outputs, and of the serial with which pravo wrote them.
+///
+/// `None` if `text` is not JSON, or lacks `resources`, `instances` or `outputs`. The hash is stored
+/// in pravo's state, so any change to how it is computed makes unchanged states look edited.
 pub(super) fn digest(text: &str, serial: u64) -> Option<String> {
     let state: Json = text.parse().ok()?;
     let fields = |object: &Json, names: &[&str]| {

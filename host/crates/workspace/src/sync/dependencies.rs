@@ -33,6 +33,11 @@ pub(super) struct EntryEdits {
 
 /// Updates the `dependencies` of the managed entries in `document` as Terraform would after the
 /// state's last command. `tree` is the code that the command has applied, if any.
+///
+/// The list of a current object is recomputed if its values were rewritten, or if its record has a
+/// fingerprint and so matches the code. An object that was only read gains the blocks that its code
+/// refers to. A recomputed list keeps an old name only if the code still declares that block and
+/// the records cannot speak for it: the block has no instances, or a record is missing on the way.
 pub(super) fn update(
     document: &mut TfstateDocument,
     records: &Records,

@@ -23,6 +23,9 @@ pub(super) enum RunEffects {
 
 /// Works out what a run of Terraform may have affected. `taken` are the addresses whose entries
 /// replace their `records`, and `has_other_outputs` says whether the run has changed outputs.
+///
+/// The effects can be narrowed down only if the snapshot is a later version of the same lineage. In
+/// every doubtful case the answer must be `Unknown`, which makes the next plan read all objects.
 pub(super) fn of_run(
     snapshot: &TfstateSnapshot,
     view: &dyn StateView,

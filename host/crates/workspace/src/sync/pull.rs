@@ -42,6 +42,10 @@ impl Pulled {
 }
 
 /// What the two programs have done at an address whose entry has changed.
+///
+/// `Theirs` describes Terraform's `entry` relative to pravo's `record`. `Ours` describes that
+/// record relative to `base`, which has the digests from when the two states last agreed. `None`
+/// means that the side has nothing at the address.
 fn classify_changes(
     base: &SyncBase,
     entry: Option<&TfstateEntry>,
@@ -208,6 +212,11 @@ pub(super) fn pull(
 /// Decides which side wins at each address whose entry has changed. Returns the addresses at which
 /// Terraform's version is taken, and updates the base where pravo's wins. Fails if there is a
 /// conflict.
+///
+/// An entry has changed if it differs from the base, the digests from when the two states last
+/// agreed. If pravo itself wrote this version but did not get to record the write, a changed record
+/// is at least as new as its entry, and wins. Where pravo wins, the base is set so that the record
+/// counts as unwritten, which makes the next push write it.
 fn merge(
     snapshot: &mut TfstateSnapshot,
     records: &Records,
@@ -341,6 +350,10 @@ fn entry_to_record(
 
 /// Takes the outputs that Terraform has added, changed or removed, and updates the base. Returns
 /// the annotation that stores them, unless nothing has changed.
+///
+/// Changes are measured against the base, so an output that only pravo has changed keeps its stored
+/// value. If pravo has no stored outputs and Terraform's state has entries, an annotation is
+/// returned even without a change.
 fn pull_outputs(
     snapshot: &mut TfstateSnapshot,
     view: &dyn StateView,
@@ -370,6 +383,9 @@ fn pull_outputs(
 
 /// The annotation that updates the evaluation's memory with the program that has written the
 /// snapshot, and with `objects` if entries were taken. `None` if nothing changes.
+///
+/// The memory is what the evaluation of Terraform's code keeps between runs. Its peer is the
+/// release of Terraform or OpenTofu whose behaviour pravo follows.
 fn memory_annotation(
     snapshot: &TfstateSnapshot,
     objects: Option<&Tfstate>,

@@ -147,6 +147,10 @@ fn is_opentofu(syncer: &Syncer, document: &TfstateDocument) -> bool {
 impl Push<'_> {
     /// Rewrites the entries whose records are at the `changed` addresses, and notes in `edits`
     /// which have moved or have other values.
+    ///
+    /// The code of the run gives the best addresses, types and sensitive marks. If it cannot be
+    /// evaluated, the entries are built from the records alone, but the `.tf` files must still be
+    /// readable. Removed records and the base are left to the caller.
     fn update_entries(&mut self, changed: &BTreeSet<&Address>) -> Result<(), Error> {
         let code = self.syncer.code();
         let old = &self.old.document;
@@ -296,6 +300,11 @@ impl<'a> EarlierEntries<'a> {
 
     /// The entry that `record` had before it changed, and whether that entry is known to have the
     /// record's values.
+    ///
+    /// The entry at the record's own address is preferred if it had the same values or the same
+    /// object. Otherwise the record may have moved, so the other changed entries are searched:
+    /// first for the same values, and then for the same object. The last resort is whatever entry
+    /// is at the address.
     fn of(&self, record: &Record) -> (Option<&'a TfstateEntry>, bool) {
         let values = Digest::of_values(record);
         let object = Digest::of_object(record);

@@ -43,6 +43,10 @@ impl SyncSession {
     /// Takes pravo's lock and, if the state is synced or is to be written, Terraform's. The session
     /// is `None` if only pravo's lock is needed. While this waits for Terraform's lock, it does not
     /// hold pravo's.
+    ///
+    /// The order is always pravo's lock first. Giving that lock up before waiting prevents a
+    /// deadlock with a run that holds Terraform's lock between two transactions. The session has
+    /// not read Terraform's state yet.
     pub(crate) fn begin(
         syncer: &Arc<Syncer>,
         state: &State,
@@ -275,6 +279,11 @@ impl SyncSession {
     }
 
     /// Replaces Terraform's state with an edited snapshot, unless that has the same contents.
+    ///
+    /// A state that does not exist yet is always written. A write raises the serial, and marks
+    /// `terraform_version` with the last transaction of `view`. The session takes over `next` only
+    /// after the write has succeeded, so after a failed write it still has the old snapshot and
+    /// base.
     pub(super) fn write(
         &mut self,
         mut next: TfstateSnapshot,
@@ -383,6 +392,10 @@ impl SyncSession {
     }
 
     /// Starts syncing a state that is ahead of the one that was [read](Self::read).
+    ///
+    /// The base is reset so that every difference counts as a change of pravo's. The write
+    /// therefore drops the entries that have no record, and the copy of Terraform's state has to be
+    /// saved before it.
     pub(crate) fn turn_on(&mut self, lock: Box<dyn StateLock>) -> Result<(), Error> {
         let view = self.state.view()?;
         self.snapshot.base = SyncBase::outdated(&self.snapshot.document);
@@ -415,6 +428,10 @@ impl SyncSession {
 
     /// Tells the readers of Terraform's state that it is no longer synced. If the two states are
     /// [settled](Self::settle), returns the annotations from which a later import can catch up.
+    ///
+    /// This removes pravo's mark from the state, and notes in the owner file the serial from which
+    /// Terraform has taken over. If Terraform has no state, there is nothing to do and the result
+    /// is empty.
     pub(crate) fn turn_off(&mut self, is_settled: bool) -> Result<Vec<Annotation>, Error> {
         let view = self.state.view()?;
         self.read()?;

@@ -59,6 +59,11 @@ impl TfstateSnapshot {
     /// Compares this version with the one that pravo has last seen, and sets the snapshot's base
     /// accordingly. Fails if pravo must not go on from this version. Does nothing unless the state
     /// is synced.
+    ///
+    /// The base holds the digests from when the two states last agreed, and decides which side has
+    /// changed what. If the records are to be written again, the base is reset so that they all
+    /// count as unwritten. A setting without `file` comes from release 0.3, which stored no base,
+    /// so the base is reconstructed.
     pub(super) fn compare(
         &mut self,
         source: &TfstateSource,
@@ -151,6 +156,10 @@ impl TfstateSnapshot {
 
     /// Whether this version, with the serial `is`, is an older or edited version of the state that
     /// pravo has last seen with the serial `was`.
+    ///
+    /// The serial alone is not enough. A lower serial is accepted if the contents are known to be
+    /// those last seen. The same serial, or the mark of an earlier write of pravo's, counts only if
+    /// the contents are known to differ. `has_seen` returns `None` if no digest of them was stored.
     fn is_restored(
         &self,
         setting: &SyncSetting,

@@ -221,6 +221,10 @@ impl Syncer {
 
     /// Fetches Terraform's state and fills in `reading`, including the provisional transaction with
     /// Terraform's changes. `setting` is `None` for a new state, which may start as a synced state.
+    ///
+    /// `reading` is filled in step by step, and keeps what was found before a failure, so that the
+    /// caller still knows that the state is synced. A file with the digest that was last seen is
+    /// not even parsed.
     fn fetch(
         &self,
         reading: &mut TfstateReading,
@@ -278,6 +282,11 @@ impl Syncer {
     }
 
     /// The transaction that stores a pull.
+    ///
+    /// This moves the changes and annotations out of `pulled`. If all earlier transactions had been
+    /// written to Terraform's state, the new one counts as written too, because its changes come
+    /// from there. Readers use the result without storing it, so it has to be the same transaction
+    /// that the next run with the lock stores.
     pub(super) fn import(
         &self,
         pulled: &mut Pulled,

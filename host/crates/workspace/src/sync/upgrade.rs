@@ -13,6 +13,10 @@ use crate::tfstate::format::{marker, outputs};
 
 /// Reconstructs the base from pravo's history and from Terraform's state, which is given as `text`
 /// and as its parsed `document`.
+///
+/// The base holds the digests from when the two states last agreed. An entry gets the default
+/// digest, which matches nothing, if the next pull should take it again. If pravo has newer
+/// transactions and the file is pravo's own write, every difference counts as a change of pravo's.
 pub(super) fn base(
     setting: &SyncSetting,
     text: &str,

@@ -211,6 +211,9 @@ impl StateWriter for SyncedWriter {
         self.finish_annotated(outcome, Vec::new()).await
     }
 
+    /// Writes Terraform's state for the last time, and then ends pravo's transaction. The
+    /// transaction is ended even if that write fails, but is not recorded as written, so that the
+    /// next run repeats the write. The failure is returned afterwards.
     async fn finish_annotated(
         &self,
         outcome: TransactionRecord,

@@ -94,6 +94,10 @@ impl Guard {
 
     /// Checks that a pull request's lock file approves nothing beyond the target branch's, and that
     /// the change controls none of the approved credential commands and files.
+    ///
+    /// `lock` is under the control of the pull request, so it is only ever compared with the target
+    /// branch's file. The last check goes through the target branch's grants, and so also covers
+    /// the credential files of providers that the pull request has removed.
     pub(crate) fn check_lock(&self, lock: &LockFile) -> Result<(), Error> {
         let trusted = self.trusted_lock()?;
         self.check_binaries(lock, &trusted)?;
@@ -223,6 +227,11 @@ impl Guard {
     /// Checks that the target branch also uses any states, keys and policies that are outside the
     /// checkout. Otherwise, the pull request could send the operator's credentials to its own
     /// store, guess a key from the data that it encrypts, or make a policy error quote any file.
+    ///
+    /// A state is approved if the target branch names the same place with the same keys, or if it
+    /// is a file in the checkout whose keys are approved. If the approvals are only a lock file,
+    /// the target branch counts as having the default settings. Only the first field that is not
+    /// approved is reported.
     pub(crate) fn check_settings(
         &self,
         settings: &RootSettings,

@@ -29,6 +29,11 @@ pub(crate) fn without_gateway(package: &str) -> Error {
 
 impl Guard {
     /// Checks the binaries of the change's lock file against the target branch's.
+    ///
+    /// Each binary has to be approved behind the gateway on the target branch, with the same
+    /// release, and may need nothing more outside the checkout. A gateway that is `optional` allows
+    /// instances without it, so the change must not turn that on. The first binary that fails ends
+    /// the check.
     pub(super) fn check_binaries(&self, lock: &LockFile, trusted: &LockFile) -> Result<(), Error> {
         for entry in lock.binaries() {
             let name = entry.package.short();

@@ -157,6 +157,9 @@ impl Guard {
 
     /// Checks a checkout before anything in the root is read: its links, the place of the
     /// approvals, and its login files.
+    ///
+    /// The approvals must be out of the change's reach. They may lie inside the checkout only as a
+    /// Git working tree of their own, or if the operator has named the root itself.
     pub(crate) fn enter(&self) -> Result<(), Error> {
         let link = self
             .checkout

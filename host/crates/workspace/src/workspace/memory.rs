@@ -16,6 +16,10 @@ impl Workspace {
     /// Loads the memory of Terraform's code from a state. This has to happen before anything is
     /// evaluated against that state. It is skipped if the state is still as it was when the memory
     /// was first loaded.
+    ///
+    /// The memory is what the evaluation keeps between runs, such as the release of Terraform or
+    /// OpenTofu that it follows. If the code may call `base64gzip`, the records and outputs are
+    /// also searched for existing archives.
     pub(crate) fn recall(&self, state: &dyn StateView) -> Result<(), StateError> {
         let Some(memory) = self.root().memory() else {
             return Ok(());

@@ -28,6 +28,10 @@ const STORING: [&str; 3] = ["apply", "destroy", StateCommand::ImportTfstate.name
 impl Loader {
     /// What `pravo output` shows, if the state alone can tell. This needs no variables and no
     /// providers. `None` if the root has to be evaluated, by [`Workspace::output`].
+    ///
+    /// That is the case unless the root is a Terraform project with stored outputs, no variables
+    /// were given, and the path involves no field in CUE. A project with errors still shows its
+    /// outputs if its directory has no CUE files.
     #[doc(hidden)]
     pub fn stored_output(&self, path: Option<&str>) -> Result<Option<Output>, Error> {
         if !is_project(self.directory()) || !self.parameters.variables.is_empty() {
@@ -337,6 +341,10 @@ impl OutputView {
     }
 
     /// The value at a path. `None` if that involves fields in CUE.
+    ///
+    /// Without a path, this is all outputs, provided that the root has no regular fields. An output
+    /// that is declared but has not been applied yet is unknown, and not an error. A path may start
+    /// with `$terraform`, which reaches an output even if a field hides it.
     fn at(&self, path: Option<&str>) -> Result<Option<Output>, Error> {
         let segments = match path {
             None if self.fields.iter().all(|name| name.starts_with('$')) => {

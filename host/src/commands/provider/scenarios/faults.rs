@@ -127,6 +127,11 @@ impl FaultInjection<'_> {
 
     /// Describes what the provider did wrong after this fault, if anything. `sent` has the requests
     /// that it made, and `ending` is the result of the command.
+    ///
+    /// An object is lost if the fault makes a plan show changes, or an apply succeed without a
+    /// recorded `DELETE`. It is wrongly recorded if an apply succeeds without another recorded
+    /// write. It is doubled if a `POST` that may have taken effect is sent again. A command that
+    /// fails is never a finding.
     pub(super) fn finding(&self, ending: CommandEnding, sent: &Recording) -> Option<String> {
         let exchange = self.exchange();
         let recording = self.recording;

@@ -116,6 +116,11 @@ impl RecordScalars {
 
     /// The sensitive values that are visible `after` the upgrade, each with the place that shows
     /// it.
+    ///
+    /// A long secret is exposed wherever a visible value contains it. A short one has to match
+    /// exactly, and does not count at another path if a hidden copy remains. A value that is no
+    /// longer sensitive at its own path counts even if it has changed, unless a hidden copy of the
+    /// old value remains. Values that were visible before and are unchanged never count.
     pub fn exposed<'a>(&'a self, after: &'a Self) -> impl Iterator<Item = (&'a Path, &'a Path)> {
         let secrets = self.0.iter().filter(|(_, old)| old.is_sensitive);
         secrets.filter_map(|(path, old)| {

@@ -78,6 +78,11 @@ struct InstanceGroup {
 
 /// Describes a provider that `init` has found. `instances` has the `$allow` of those in the code.
 /// `before` is the existing lock file, and `wanted` is the one that an approval would lead to.
+///
+/// A component has one group of lines. A Terraform provider has one for each way in which its
+/// instances run, with or without the gateway, followed by its input files. The lines with the
+/// status `New` are what `init` asks about, so a permission that is not approved must never get
+/// another status.
 pub fn of_resolved(
     provider: &ResolvedProvider,
     instances: &[InstanceAllow],
@@ -406,6 +411,10 @@ fn other_providers(package: &Package, lock: &LockFile) -> Vec<entry::OtherProvid
         .collect()
 }
 
+/// The lines for a component's permissions and their limits. `before` is the existing lock file,
+/// and `wanted` has the other providers, whose credentials a permission may reveal. A changed
+/// manifest is also checked for protections that it drops, unless every instance replaces the
+/// manifest's hosts.
 fn component_lines(
     locked: &LockedComponent,
     group: &InstanceGroup,

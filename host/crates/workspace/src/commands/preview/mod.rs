@@ -180,6 +180,10 @@ impl Preview {
     }
 
     /// Reads the package, and tells whether it is a root.
+    ///
+    /// Only the package in the directory of the installation counts as a root. If the directory has
+    /// several packages and no lock file, or its root is another package, the wanted package is
+    /// read on its own.
     fn read(&self, loader: &Loader) -> Result<(Root, bool), Error> {
         let is_installed_here = self.installation.loader.directory() == loader.directory();
         match loader.parse_with(|reader| self.confine(reader)) {

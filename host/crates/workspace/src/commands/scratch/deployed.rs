@@ -193,6 +193,11 @@ impl StateLocations {
     }
 
     /// Adds the state that a loader selects, and those for other values of the tags that select it.
+    ///
+    /// This also adds the root's Terraform backend and the states of all listed stages. A listed
+    /// stage whose settings cannot be evaluated is reported as unreadable, because a test could
+    /// destroy its objects. The other values of tags are only guesses from the code, so their
+    /// failures are ignored.
     fn add_stages(&mut self, loader: &Loader) -> Result<(), Error> {
         let root = loader.parse_sharing_tags()?;
         match backend_of(loader, &root, &[]) {

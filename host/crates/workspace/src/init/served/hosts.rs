@@ -13,6 +13,9 @@ use crate::init::connections::proxies_for;
 use crate::{Error, Loader};
 
 /// The hosts and proxies that an entry lacks for these settings and this environment.
+///
+/// `settings` are the names and values from `--setting`. Without any, the default host of a setting
+/// is proposed only as long as no host is approved for that setting.
 pub(super) fn missing(
     loader: &Loader,
     entry: &LockedComponent,

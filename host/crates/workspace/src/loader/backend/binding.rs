@@ -105,6 +105,11 @@ impl BackendBinding {
     }
 
     /// Whether the block or the last `terraform init` names another backend. No request is sent.
+    ///
+    /// `None` means that the project still names the bound backend, or has no `backend` block. The
+    /// block is compared only if it was edited since the state was bound, because `-backend-config`
+    /// may have overridden it from the start. The last `terraform init` is ignored for a pull
+    /// request, which could have committed its file.
     pub(crate) fn mismatch(
         &self,
         loader: &Loader,
@@ -163,6 +168,10 @@ impl BackendBinding {
     }
 
     /// The bound backend, with the login that this checkout has for it.
+    ///
+    /// The settings of the last `init` are used if they select the same state, because they are
+    /// complete. Otherwise the stored settings, which have no credentials, are completed from the
+    /// `backend` block. The block never overrides a stored setting that selects the state.
     pub(crate) fn current_backend(&self, loader: &Loader, root: &Root) -> Result<Backend, Error> {
         if let Some(saved) = initialised(loader)?.filter(|saved| self.matches(saved, root)) {
             return Ok(saved);

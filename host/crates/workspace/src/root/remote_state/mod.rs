@@ -139,6 +139,11 @@ pub(crate) fn selected_state(loader: &Loader, config: &Value) -> Option<StateIde
 }
 
 /// Reads the outputs of the state that the configuration of a `terraform_remote_state` selects.
+///
+/// The first source that applies is used: a root in `$settings.roots`, another root of this
+/// command, pravo's state next to the backend if Terraform's is empty or has been taken over, and
+/// finally Terraform's state. `admit_backend` has to run before any backend is opened, because a
+/// pull request can choose the server and the login.
 fn read_outputs(loader: &Loader, config: &Value) -> Result<RemoteOutputs, Error> {
     if let Some(name) = ["config", "defaults"]
         .into_iter()

@@ -117,6 +117,10 @@ impl RootState {
     }
 
     /// Removes records or groups, and closes their intents, without destroying any object.
+    ///
+    /// An intent is the note that a change has begun. An interrupted create has an intent but no
+    /// record, and can be removed too. Nothing is removed unless every address in `wanted` matches
+    /// something.
     pub async fn remove_records(&self, wanted: &[Address]) -> Result<Vec<Removed>, Error> {
         let lock = self.writable()?.lock(StateCommand::Remove.name())?;
         let view = self.store.view()?;

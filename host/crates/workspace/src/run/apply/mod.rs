@@ -155,6 +155,9 @@ impl Workspace {
 
     /// Starts evaluating on another thread while the plan is shown and approved, unless there will
     /// be nothing to do.
+    ///
+    /// The front end is what evaluates the specification for the engine. The result is usable
+    /// either way: if nothing was started ahead, the evaluation runs during the apply.
     fn front_end_for_apply(&self, plan: &CheckedPlan) -> Box<dyn FrontEnd> {
         let front_end = self.loaded.front_end();
         // Terraform's code can read the clock, which must not happen before the approval.
@@ -332,6 +335,9 @@ impl PendingApply<'_> {
 
 /// The annotation with the variables that the next plan compares its own with. After an undo or a
 /// destroy, the objects no longer follow from any variables.
+///
+/// `None` leaves the stored variables as they are, which is what an import and a partial destroy
+/// do.
 fn variables_annotation(
     workspace: &Workspace,
     plan: &Plan,

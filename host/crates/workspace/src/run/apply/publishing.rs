@@ -14,6 +14,10 @@ use crate::{Error, Workspace};
 /// Stores the evaluation's memory, the values read from other roots, and the values of `$publish`.
 /// After an incomplete apply, the previously published values are kept, because the new values may
 /// be wrong.
+///
+/// An undo stores none of this, and neither does an apply without a transaction. A saved plan
+/// without changes does not count as a complete evaluation. If the values differ from the planned
+/// ones, they need another approval, and a refusal leaves the old values published.
 pub(super) async fn run(
     review: &FollowUpReview<'_>,
     publisher: &Publisher,

@@ -40,6 +40,10 @@ impl UndoneOutputs {
 
     /// Evaluates the affected outputs after the undo, and stores their new values. An output whose
     /// new value cannot be trusted is removed, with a note.
+    ///
+    /// A new value is trusted if the evaluation gave the stored value before the undo or gives it
+    /// now, if it is wholly known, and if all resources that it reads have records. An output that
+    /// was sensitive stays so.
     pub(super) async fn store(
         mut self,
         workspace: &Workspace,

@@ -35,6 +35,10 @@ pub(crate) fn place(workspace: &Workspace) -> Place {
 }
 
 /// The provenance of a plan that was just computed from `state`.
+///
+/// The provenance tells a reviewer and a later apply which state, stage and variables the plan is
+/// for. It is printed, so it lists only the tags that cannot be secrets, and sensitive values are
+/// masked in the name of the state.
 pub(crate) fn of(
     workspace: &Workspace,
     state: &dyn StateView,

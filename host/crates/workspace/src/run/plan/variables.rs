@@ -62,6 +62,10 @@ impl SetVariables {
 
     /// How these variables differ from those of the last apply. `may_print` says whether a value of
     /// a variable may be shown under today's code.
+    ///
+    /// The result is empty if no apply has stored its variables. A variable that is not set counts
+    /// as having its default, so spelling out the default is no change. A variable that either run
+    /// has withheld is never reported, because the report would show a value that may be a secret.
     pub(super) fn changes(
         &self,
         root: &Root,

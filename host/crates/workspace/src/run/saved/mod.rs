@@ -70,6 +70,9 @@ impl Workspace {
     }
 
     /// Encodes a plan for a file, without its secrets or encrypted with the state's keys.
+    ///
+    /// Without keys, the tags that may be part of a secret are left out too, and the user has to
+    /// pass them again for the apply. Only such a plain file gets a rule that keeps it out of Git.
     pub(crate) fn encode_plan(&self, plan: &CheckedPlan) -> Result<EncodedPlan, Error> {
         self.allow_saving()?;
         let keys = self.store.keys();

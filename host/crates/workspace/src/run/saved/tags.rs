@@ -248,6 +248,11 @@ struct CredentialCheck<'a> {
 impl CredentialCheck<'_> {
     /// Fails unless every changed parameter changes credentials and nothing else. Each is checked
     /// on its own, so that a credential cannot mask a change in another parameter.
+    ///
+    /// `saved` has the tags of the plan, and `now` those of this run. Each variant is the planned
+    /// root with one parameter changed. All outlines have to be evaluated with the same `Known`, or
+    /// they would differ for that reason alone. A variant that cannot be evaluated counts as a
+    /// difference.
     async fn check(&self, saved: &Tags, now: &Tags) -> Result<(), Error> {
         let planned = self.load(saved, &[])?;
         // Old records may break a constraint that the planned values will satisfy.

@@ -91,6 +91,10 @@ pub(crate) fn path(path: &Path) -> Json {
 
 /// Converts the attributes of a `terraform_remote_state` to Terraform's form, which has a single
 /// attribute for all outputs, including their defaults and types.
+///
+/// Each part is a dynamic value of the form `{"value": …, "type": ["object", TYPES]}`, so `/type/1`
+/// points to the types by name. Later parts override earlier ones, which is why the defaults come
+/// first.
 pub(crate) fn of_remote_state(attributes: Json) -> Json {
     let Json::Object(mut attributes) = attributes else {
         return attributes;

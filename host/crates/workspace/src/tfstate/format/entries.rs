@@ -56,6 +56,10 @@ pub(crate) struct RecordNaming<'a> {
 impl RecordNaming<'_> {
     /// The records that Terraform gets, in its order. It reads data sources again, so those without
     /// a block are left out.
+    ///
+    /// For a synced state, a data source is also kept if its address in Terraform can be found
+    /// without a block. Records without any object are skipped. The error lists every record that
+    /// cannot be given an address or a provider, and not only the first.
     pub(crate) fn entries<'r>(
         &self,
         records: impl Iterator<Item = &'r Exported>,

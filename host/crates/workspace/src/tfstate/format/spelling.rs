@@ -44,6 +44,9 @@ impl Spelling {
     }
 
     /// The instance of a block in the project that has this address, whatever its type.
+    ///
+    /// An address ends with `TYPE.NAME` or `TYPE.NAME.KEY`, so the type is the second or the third
+    /// segment from the end. Both are tried with each kind of block.
     pub(crate) fn of_declared(&self, address: &Address) -> Option<InstancePath> {
         let segments = address.segments();
         let types = segments
@@ -149,6 +152,10 @@ fn uncertain(address: &Address) -> Error {
 }
 
 /// The instance of a module that the segments name, if they fit the pattern.
+///
+/// A pattern has the names of the module calls, with `*` after each call that has string keys.
+/// Numeric indexes do not appear in it, so an index segment consumes no part of the pattern. A call
+/// can have only one key.
 fn matched(pattern: &str, segments: &[Segment]) -> Option<ModulePath> {
     let mut path = ModulePath::default();
     let mut parts = pattern.split('.');

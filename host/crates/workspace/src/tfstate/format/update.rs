@@ -162,6 +162,11 @@ impl EntryUpdate<'_> {
 
     /// The `sensitive_attributes` to write for an object, or `None` if the old marks are still
     /// right. `is_same` says whether the object's attributes are unchanged.
+    ///
+    /// The marks are paths within the attributes. For unchanged attributes, they are revisited only
+    /// for a current object that matches the code of this run. The marks that follow from the
+    /// schema are added to both sides of the comparison, because only some versions of Terraform
+    /// store them.
     fn changed_marks(
         &self,
         old: &Fields,
