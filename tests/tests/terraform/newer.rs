@@ -22,7 +22,7 @@ fn mocks_of_ephemeral_resources_are_refused_by_name() {
         Project::new(&[("main.tf", &data("a", "")), ("main.tftest.hcl", test)])
             .pravo("test")
             .exits(1)
-            .says(&[&format!("`{name}` is not supported"), "Terraform 1.17"]);
+            .prints(&[&format!("`{name}` is not supported"), "Terraform 1.17"]);
     }
 }
 
