@@ -208,7 +208,7 @@ fn states_that_a_variable_has_chosen_are_adopted_in_place() {
     sandbox
         .pravo(&format!("{APPLY} --stage prod"))
         .exits(1)
-        .says(&["has one at prod.state", "stage_suffix: false"]);
+        .says(&["/prod.state\n", "stage_suffix: false"]);
 
     // Even an apply without changes ties the state to its stage.
     configure(&sandbox, &adopted);
@@ -228,7 +228,7 @@ fn the_only_state_of_a_root_becomes_that_of_one_stage() {
     let sandbox = Sandbox::initialised(&ROOT.replace("string @", r#"*"prod" | string @"#));
     apply(&sandbox, "");
     for (state, error) in [
-        ("", "has one at pravo.state"),
+        ("", "but this root has one at"),
         ("stage_suffix: false", "all stages would share one state"),
     ] {
         configure(&sandbox, &format!("{LIST}, state: {{{state}}}"));
@@ -301,35 +301,34 @@ fn roots_read_and_move_between_stages() {
 
 #[test]
 fn init_and_validate_cover_all_stages() {
-    let outside = Sandbox::new();
-    let main = format!(
+    // Files outside the root, but in its Git repository, need an approval each.
+    let repository = Sandbox::new();
+    repository.write(".git/HEAD", "ref: refs/heads/main\n");
+    repository.write(
+        "root/main.cue",
         r#"package demo
 import "pravo.dev/providers/hashicorp/local"
-$settings: {{{LIST}}}
+$settings: stages: ["dev", "prod"]
 stage: string @tag(stage)
 $local: local.#Provider
-note: $local.#Resource.local_file & {{filename: "{}/\(stage).txt", content: stage}}
+note: $local.#Resource.local_file & {filename: "../\(stage).txt", content: stage}
 "#,
-        outside.path().display()
     );
-    let sandbox = Sandbox::with(&main);
-    sandbox.pravo("init --approve --stage dev").exits(0);
-    sandbox.pravo("init --check --stage dev").exits(0);
-    sandbox.pravo("init --check").exits(1).says(&["prod.txt"]);
-    sandbox.pravo("init --approve").exits(0);
-    apply(&sandbox, "--stage prod");
-    assert_eq!(outside.read("prod.txt").as_deref(), Some("prod"));
+    let pravo = |line: &str| repository.pravo(&format!("-C root {line}"));
+    pravo("init --approve --stage dev").exits(0);
+    pravo("init --check --stage dev").exits(0);
+    pravo("init --check").exits(1).says(&["prod.txt"]);
+    pravo("init --approve").exits(0);
+    apply(&repository, "-C root --stage prod");
+    assert_eq!(repository.read("prod.txt").as_deref(), Some("prod"));
 
-    sandbox.pravo("validate").exits(0);
-    sandbox.write(
-        "wrong.cue",
+    pravo("validate").exits(0);
+    repository.write(
+        "root/wrong.cue",
         "package demo\nif stage == \"prod\" {note: contents: 1}\n",
     );
-    sandbox.pravo("validate --stage dev").exits(0);
-    sandbox
-        .pravo("validate")
-        .exits(1)
-        .says(&["in the stage prod"]);
+    pravo("validate --stage dev").exits(0);
+    pravo("validate").exits(1).says(&["in the stage prod"]);
 }
 
 #[test]
@@ -374,7 +373,7 @@ fn the_stages_are_listed_and_completed() {
     sandbox
         .pravo("stages -t stage=prod")
         .exits(0)
-        .prints(&["cannot be read\n* prod ", "pravo.state@prod\n"])
+        .prints(&["cannot be read\n* prod ", " pravo.state@prod\n"])
         .says(&["cannot read the stage dev"]);
 
     let shell = [("PRAVO_COMPLETE", "fish")];

@@ -106,7 +106,7 @@ fn commands_for_cue_say_so() {
         .says(&["this directory is a Terraform project"]);
     root.pravo("workspace list")
         .exits(1)
-        .says(&["TF_WORKSPACE selects a workspace"]);
+        .says(&["which in .tf files are the workspaces"]);
     root.pravo("apply -input=false -lock=false -lock-timeout=1s")
         .exits(1)
         .says(&["With -input=false, pravo cannot ask"]);

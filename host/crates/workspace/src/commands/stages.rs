@@ -3,6 +3,7 @@
 use pravo_diag::{Diagnostic, Severity};
 use pravo_model::specification::Kind;
 use pravo_model::state::{Origin, StateStore as _, TransactionId, TransactionRecord};
+use pravo_state::State;
 use pravo_terraform::tree::is_project;
 
 use crate::parameters::workspaces::DEFAULT;
@@ -92,8 +93,8 @@ impl Loader {
 }
 
 fn read_state(loader: &Loader) -> Result<StageState, Error> {
-    let state = loader.open_state()?.into_store();
-    let view = state.view()?;
+    let state = loader.open_state()?;
+    let view = state.store().view()?;
     let applies = [Operation::Apply, Operation::Destroy, Operation::Undo(0)].map(Operation::name);
     let last_apply = view
         .transactions()?
@@ -107,7 +108,7 @@ fn read_state(loader: &Loader) -> Result<StageState, Error> {
     let heads = view.heads()?;
     let resources = heads.iter().filter(|(_, head)| head.kind == Kind::Resource);
     Ok(StageState {
-        place: state.to_string(),
+        place: State::name_of(&state.settings().location),
         resources: resources.count(),
         last_apply,
         origin,
