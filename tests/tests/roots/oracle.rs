@@ -9,7 +9,7 @@ use serde_json::{Value as Json, json};
 
 use super::{json_lines, remote_state, settings_for, write_cue};
 
-const DEFAULT_SEEDS: u64 = 4;
+const DEFAULT_SEEDS: u64 = 8;
 const ROOTS: usize = 4;
 const EDITS: usize = 3;
 
