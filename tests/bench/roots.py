@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
-"""`pravo plan ./...` next to `terragrunt run --all plan` with OpenTofu. Needs what `.ci/parts` installs.
+"""`pravo plan ./...` next to `terragrunt run --all plan` with OpenTofu.
 
-Every root reads the network's outputs, and two of them use the subnet that the change replaces. Objects and states are in moto on loopback,
-whose log counts the requests. A second table has many small roots without a provider, to show what pravo's memory depends on.
+Needs what `.ci/parts` installs. Every root reads the network's outputs, and two of them use the
+subnet that the change replaces. Objects and states are in moto on loopback, whose log counts the
+requests. Many small roots without a provider then show what pravo's memory depends on.
 """
+
 import argparse
 import contextlib
 import os
@@ -55,7 +57,17 @@ data "terraform_remote_state" "network" {
 locals { network = data.terraform_remote_state.network.outputs }
 """
 VARIABLE = 'variable "network" { type = map(string) }\nlocals { network = var.network }\n'
-DEPENDENCY = 'dependency "network" { config_path = "../network" }\ninputs = { network = dependency.network.outputs }\n'
+DEPENDENCY = """
+dependency "network" { config_path = "../network" }
+inputs = { network = dependency.network.outputs }
+"""
+VERSIONS = """
+terraform {
+  required_providers {
+    aws = { source = "registry.terraform.io/hashicorp/aws" }
+  }
+}
+"""
 SMALL_ROOT = """
 data "terraform_remote_state" "first" {
   backend = "local"
@@ -71,16 +83,23 @@ resource "terraform_data" "all" {
 @contextlib.contextmanager
 def moto(log: pathlib.Path) -> Iterator[str]:
     """Runs a server with a bucket for the states. It writes a line to `log` for each request."""
-    with socket.create_server(('127.0.0.1', 0)) as free:
+    with socket.create_server(("127.0.0.1", 0)) as free:
         port = free.getsockname()[1]
-    with log.open('ab') as output, subprocess.Popen(['moto_server', '-H', '127.0.0.1', '-p', str(port)], stdout=output, stderr=output) as server:
+    with (
+        log.open("ab") as output,
+        subprocess.Popen(
+            ["moto_server", "-H", "127.0.0.1", "-p", str(port)], stdout=output, stderr=output
+        ) as server,
+    ):
         try:
             for _ in range(1200):
-                with contextlib.suppress(OSError), socket.create_connection(('127.0.0.1', port)):
+                with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port)):
                     break
                 time.sleep(0.1)
-            urllib.request.urlopen(urllib.request.Request(f'http://127.0.0.1:{port}/states', method='PUT')).close()
-            yield f'http://127.0.0.1:{port}'
+            urllib.request.urlopen(
+                urllib.request.Request(f"http://127.0.0.1:{port}/states", method="PUT")
+            ).close()
+            yield f"http://127.0.0.1:{port}"
         finally:
             server.kill()
 
@@ -92,92 +111,118 @@ def write(path: pathlib.Path, text: str) -> None:
 
 def write_roots(top: pathlib.Path, roots: int, objects: int, is_terragrunt: bool) -> None:
     """Writes `roots` roots with `objects` objects each."""
-    write(top / 'network/main.tf', HEAD % 'network' + NETWORK + PARAMETERS % (objects - 2, 'network', '"none"'))
+    write(
+        top / "network/main.tf",
+        HEAD % "network" + NETWORK + PARAMETERS % (objects - 2, "network", '"none"'),
+    )
     if is_terragrunt:
-        write(top / 'network/terragrunt.hcl', '')
+        write(top / "network/terragrunt.hcl", "")
     for index in range(1, roots):
-        name = f'app{index:02}'
+        name = f"app{index:02}"
         uses_subnet = index <= 2
-        code = PARAMETERS % (objects - uses_subnet, name, 'local.network.vpc_id') + (INTERFACE if uses_subnet else '')
-        write(top / name / 'main.tf', HEAD % name + (VARIABLE if is_terragrunt else REMOTE_STATE) + code)
+        code = PARAMETERS % (objects - uses_subnet, name, "local.network.vpc_id") + (
+            INTERFACE if uses_subnet else ""
+        )
+        write(
+            top / name / "main.tf",
+            HEAD % name + (VARIABLE if is_terragrunt else REMOTE_STATE) + code,
+        )
         if is_terragrunt:
-            write(top / name / 'terragrunt.hcl', DEPENDENCY)
+            write(top / name / "terragrunt.hcl", DEPENDENCY)
 
 
 def plan_one_change(options: argparse.Namespace, is_terragrunt: bool) -> None:
     """Applies the roots, replaces the subnet in the code, and measures the plan of all roots."""
     if is_terragrunt:
         # Like pravo, Terragrunt runs four roots at a time.
-        run_all = ['terragrunt', 'run', '--all', '--parallelism', '4', '--tf-path', 'tofu', '--']
-        setup = [[*run_all, 'apply']]
-        plan = [*run_all, 'plan', '-no-color']
+        run_all = ["terragrunt", "run", "--all", "--parallelism", "4", "--tf-path", "tofu", "--"]
+        setup = [[*run_all, "apply"]]
+        plan = [*run_all, "plan", "-no-color"]
     else:
-        setup = [[options.pravo, 'apply', './...', '--auto-approve']]
-        plan = [options.pravo, 'plan', './...']
+        setup = [[options.pravo, "apply", "./...", "--auto-approve"]]
+        plan = [options.pravo, "plan", "./..."]
 
-    with tempfile.TemporaryDirectory() as directory, moto(pathlib.Path(directory, 'requests')) as endpoint:
-        top = pathlib.Path(directory, 'roots')
-        log = pathlib.Path(directory, 'requests')
+    with (
+        tempfile.TemporaryDirectory() as directory,
+        moto(pathlib.Path(directory, "requests")) as endpoint,
+    ):
+        top = pathlib.Path(directory, "roots")
+        log = pathlib.Path(directory, "requests")
         write_roots(top, options.roots, options.objects // options.roots, is_terragrunt)
-        mirror = os.environ['PRAVO_TEST_PROVIDER_DIR']
-        # The mirror has the providers under the name of Terraform's registry.
-        registry = next(path.name for path in pathlib.Path(mirror).iterdir() if path.name.endswith('terraform.io'))
-        for file in top.glob('*/main.tf'):
-            write(file.with_name('versions.tf'), f'terraform {{\n required_providers {{\n aws = {{ source = "{registry}/hashicorp/aws" }}\n }}\n}}\n')
-        write(pathlib.Path(directory, 'terraformrc'), f'provider_installation {{\n filesystem_mirror {{ path = "{mirror}" }}\n}}\n')
+        mirror = os.environ["PRAVO_TEST_PROVIDER_DIR"]
+        # OpenTofu would look for the provider under the name of its own registry.
+        for file in top.glob("*/main.tf"):
+            write(file.with_name("versions.tf"), VERSIONS)
+        write(
+            pathlib.Path(directory, "terraformrc"),
+            f'provider_installation {{\n filesystem_mirror {{ path = "{mirror}" }}\n}}\n',
+        )
         environment = {
-            **aws.ENVIRONMENT, 'AWS_ENDPOINT_URL': endpoint, 'AWS_ACCESS_KEY_ID': 'test', 'AWS_SECRET_ACCESS_KEY': 'test',
-            'TF_CLI_CONFIG_FILE': f'{directory}/terraformrc', 'TG_NON_INTERACTIVE': 'true', 'PRAVO_SYNC_TFSTATE': 'true',
-            'PRAVO_INIT_APPROVE': 'true',
+            **aws.ENVIRONMENT,
+            "AWS_ENDPOINT_URL": endpoint,
+            "AWS_ACCESS_KEY_ID": "test",
+            "AWS_SECRET_ACCESS_KEY": "test",
+            "TF_CLI_CONFIG_FILE": f"{directory}/terraformrc",
+            "TG_NON_INTERACTIVE": "true",
+            "PRAVO_SYNC_TFSTATE": "true",
+            "PRAVO_INIT_APPROVE": "true",
         }
         if not is_terragrunt:
-            # Only Terraform mode sets up a backend, so that pravo works on the same states in the bucket.
-            measure.run([options.pravo, 'link', f'{directory}/bin/terraform'], directory)
+            # Only Terraform mode sets up a backend, so that pravo's states are in the bucket too.
+            measure.run([options.pravo, "link", f"{directory}/bin/terraform"], directory)
             for root in sorted(top.iterdir()):
-                measure.run([f'{directory}/bin/terraform', 'init'], root, environment)
+                measure.run([f"{directory}/bin/terraform", "init"], root, environment)
         for command in setup:
             measure.run(command, top, environment)
 
-        network = top / 'network/main.tf'
-        network.write_text(network.read_text().replace('10.0.1.0', '10.0.2.0'))
-        requests_before = log.read_text().count(' HTTP/1.')
+        network = top / "network/main.tf"
+        network.write_text(network.read_text().replace("10.0.1.0", "10.0.2.0"))
+        requests_before = log.read_text().count(" HTTP/1.")
         run = measure.run(plan, top, environment)
-        requests = log.read_text().count(' HTTP/1.') - requests_before
+        requests = log.read_text().count(" HTTP/1.") - requests_before
 
     if options.show:
         print(run.stdout)
-    replacements = run.stdout.count('must be replaced')
-    name = 'terragrunt' if is_terragrunt else 'pravo'
-    print(f'{name:10} {run.seconds:7.2f} s, {run.processor:7.2f} s of processor time, {requests:5} requests, {replacements} replacements', flush=True)
+    replacements = run.stdout.count("must be replaced")
+    name = "terragrunt" if is_terragrunt else "pravo"
+    print(
+        f"{name:10} {run.seconds:7.2f} s, {run.processor:7.2f} s of processor time, "
+        f"{requests:5} requests, {replacements} replacements",
+        flush=True,
+    )
 
 
 def plan_small_roots(pravo: str, count: int) -> None:
     with tempfile.TemporaryDirectory() as directory:
-        write(pathlib.Path(directory, 'first/main.tf'), 'output "name" { value = "one" }\n')
+        write(pathlib.Path(directory, "first/main.tf"), 'output "name" { value = "one" }\n')
         for index in range(1, count):
-            write(pathlib.Path(directory, f'small{index:03}/main.tf'), SMALL_ROOT)
-        measure.run([pravo, 'init', './...', '--approve'], directory)
-        measure.run([pravo, 'apply', './...', '--auto-approve'], directory)
-        run = measure.run([pravo, 'plan', './...'], directory)
-    assert f'in {count} roots' in run.stdout, run.stdout[-2000:]
-    print(f'{count:4} small roots {run.seconds:7.2f} s, {run.processor:7.2f} s of processor time, {run.megabytes:4.0f} MB', flush=True)
+            write(pathlib.Path(directory, f"small{index:03}/main.tf"), SMALL_ROOT)
+        measure.run([pravo, "init", "./...", "--approve"], directory)
+        measure.run([pravo, "apply", "./...", "--auto-approve"], directory)
+        run = measure.run([pravo, "plan", "./..."], directory)
+    assert f"in {count} roots" in run.stdout, run.stdout[-2000:]
+    print(
+        f"{count:4} small roots {run.seconds:7.2f} s, {run.processor:7.2f} s of processor time, "
+        f"{run.megabytes:4.0f} MB",
+        flush=True,
+    )
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument('pravo', type=os.path.abspath)
-    parser.add_argument('--roots', type=int, default=30)
-    parser.add_argument('--objects', type=int, default=600)
-    parser.add_argument('--only', choices=['pravo', 'terragrunt', 'small'])
-    parser.add_argument('--show', action='store_true', help='print the plans too')
+    parser.add_argument("pravo", type=os.path.abspath)
+    parser.add_argument("--roots", type=int, default=30)
+    parser.add_argument("--objects", type=int, default=600)
+    parser.add_argument("--only", choices=["pravo", "terragrunt", "small"])
+    parser.add_argument("--show", action="store_true", help="print the plans too")
     options = parser.parse_args()
-    for tool in ('pravo', 'terragrunt'):
+    for tool in ("pravo", "terragrunt"):
         if options.only in (None, tool):
-            plan_one_change(options, is_terragrunt=tool == 'terragrunt')
-    if options.only in (None, 'small'):
+            plan_one_change(options, is_terragrunt=tool == "terragrunt")
+    if options.only in (None, "small"):
         for count in (options.roots, options.roots * 10):
             plan_small_roots(options.pravo, count)
 
 
-if __name__ == '__main__':
+if __name__ == "__main__":
     main()

@@ -1,4 +1,4 @@
-//! `init`, `plan`, `apply`, `drift` and `destroy` in several roots, and `show` for their saved plan.
+//! `init`, `plan`, `apply`, `drift` and `destroy` in several roots, and `show` for their plan.
 //!
 //! `pravo_workspace::repository` decides what runs when. This module only prints and asks.
 

@@ -126,8 +126,8 @@ fn roots_below(
         .collect();
 
     let is_root = |candidate: &Candidate| {
-        // Nothing in its files tells a module that no root calls yet, or that only Terragrunt calls,
-        // from a root. Applying a module by mistake is the worse error.
+        // Nothing in its files tells a module that no root calls yet, or that only Terragrunt
+        // calls, from a root. Applying a module by mistake is the worse error.
         let is_among_modules = candidate.root.name.split('/').any(|name| name == MODULES);
         let is_idle_module = candidate.may_be_module && (is_among_modules || !units.is_empty());
         let is_used = used.contains(candidate.root.loader.directory());
