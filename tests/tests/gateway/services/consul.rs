@@ -96,7 +96,7 @@ fn two_approvals_hide_a_token_in_a_variable_or_a_setting() {
         }
         let (root, server) = (
             &project.root,
-            format!("net 127.0.0.1:{}", project.consul.port),
+            format!("request to 127.0.0.1:{}", project.consul.port),
         );
         root.pravo("init --approve")
             .exits(0)

@@ -44,7 +44,9 @@ fn objects_are_managed_with_a_token_that_the_provider_never_sees() {
         );
         let shown = root.pravo("init --approve").exits(0).stdout;
         assert!(
-            shown.contains("(private addresses) with your Vault credentials, also over plain HTTP"),
+            shown.contains(
+                "(even at a private address) with your Vault credentials, also over plain HTTP"
+            ),
             "{shown}"
         );
 
