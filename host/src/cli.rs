@@ -104,7 +104,9 @@ pub(crate) struct Global {
 
 impl Global {
     pub(crate) fn terminal(&self) -> Terminal {
-        Terminal::new(self.no_color).without_input(self.input == Some(false))
+        Terminal::new(self.no_color)
+            .without_input(self.input == Some(false))
+            .with_stage(self.stage.as_deref())
     }
 
     /// The directory to run in, with either spelling.

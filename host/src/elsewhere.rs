@@ -5,6 +5,7 @@ use clap::error::{ContextKind, ContextValue};
 
 const WORKSPACES: &str = "\
 pravo stages lists the stages, which in .tf files are the workspaces, and --stage NAME chooses one
+        in .tf files, add one with pravo state create --stage NAME
         in CUE, list them: $settings: stages: [\"dev\", \"prod\"]";
 
 /// Returns advice if the unknown command or option is one from another tool.

@@ -29,6 +29,7 @@ pub mod exit;
 mod help;
 mod invocation;
 pub mod logging;
+mod misplaced_stage;
 pub mod observer;
 pub mod render;
 pub mod tags;
@@ -63,9 +64,10 @@ pub fn main() -> ExitCode {
     }
     commands::completions::answer_shell(Invocation::definition);
 
-    let parsed = match Invocation::parse(Invocation::definition, std::env::args_os()) {
+    let arguments: Vec<_> = std::env::args_os().collect();
+    let parsed = match Invocation::parse(Invocation::definition, arguments.clone()) {
         Ok(invocation) => terraform::cli_args::expand(invocation, &Environment::of_process()),
-        Err(error) if error.use_stderr() => Err(elsewhere::explain(&error)),
+        Err(error) if error.use_stderr() => Err(misplaced_stage::explain(&error, &arguments)),
         Err(error) => {
             // clap reports `--help` and `--version` as errors, but they are not failures.
             help::print(&error);

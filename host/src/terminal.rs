@@ -121,6 +121,7 @@ impl Terminal {
         Self {
             out: self.out,
             err: self.err,
+            wording: self.wording,
             live: false,
             forbids_input: true,
             redirection: Some(redirection),
@@ -133,6 +134,13 @@ impl Terminal {
             forbids_input,
             ..self
         }
+    }
+
+    /// Repeats `--stage` in the commands that messages advise.
+    pub(crate) fn with_stage(mut self, stage: Option<&str>) -> Self {
+        // The wording is `Copy`, and a process has only one command line.
+        self.wording.stage = stage.map(|name| &*name.to_owned().leak());
+        self
     }
 
     fn lock(&self) -> MutexGuard<'_, String> {
@@ -213,7 +221,7 @@ impl Terminal {
 
     /// Writes a line to stderr. On a terminal, it is wrapped.
     pub fn note(&self, line: &str) {
-        let line = self.wrap_for_stderr(&(self.wording.advice)(line), 0);
+        let line = self.wrap_for_stderr(&self.wording.commands(line), 0);
         self.write(false, &format!("{line}\n"));
     }
 
@@ -307,7 +315,7 @@ impl Terminal {
             .paint(crate::render::paint::Color::Bold, "Enter a value:")
             .into_owned();
         let mut text = format!("\n{}\n", self.wrap_for_stderr(&bold, 0));
-        let explanation = self.wrap_for_stderr(&(self.wording.advice)(explanation), "  ".len());
+        let explanation = self.wrap_for_stderr(&self.wording.commands(explanation), "  ".len());
         for line in explanation.lines() {
             text.push_str(&format!("  {line}\n"));
         }

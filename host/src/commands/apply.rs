@@ -23,7 +23,7 @@ use crate::exit::{Done, Failure, Outcome};
 use crate::observer::{JsonObserver, LineObserver};
 use crate::render::document::{Phase, applied_json, write_diagnostics};
 use crate::render::paint::{Color, Paint};
-use crate::render::plan::{PlanFormat, Wording};
+use crate::render::plan::{PlanFormat, Wording, nothing_to_apply_line};
 use crate::render::recap::{PlannedRoot, recap_text};
 use crate::render::text::some_of;
 use crate::render::value::members_text;
@@ -124,10 +124,14 @@ pub(super) struct ApplyOptions {
 
 impl ApplyOptions {
     fn format(&self, terminal: &Terminal) -> PlanFormat {
-        PlanFormat {
-            is_undo: matches!(self.operation, Operation::Undo(_)),
-            ..self.detail.format(terminal, self.planning.show_sensitive)
+        let mut format = self.detail.format(terminal, self.planning.show_sensitive);
+        format.is_undo = matches!(self.operation, Operation::Undo(_));
+
+        let is_plain_apply = matches!(self.operation, Operation::Apply) && !self.destroy;
+        if is_plain_apply && !format.wording.is_terraform_mode() {
+            format.wording.no_changes = nothing_to_apply_line;
         }
+        format
     }
 }
 

@@ -1,6 +1,7 @@
 //! `pravo output`
 
 use clap::Args;
+use pravo_diag::{Diagnostic, codes};
 use pravo_engine::PUBLISH;
 use pravo_model::Value;
 use pravo_model::specification::Output as Field;
@@ -47,6 +48,13 @@ pub(super) async fn run(context: &CommandContext, arguments: &Output) -> Outcome
     let loader = context.loader(&arguments.evaluation);
     let path = arguments.path.as_deref().map(with_quotes);
     let path = path.as_deref();
+    if let Some(path) = path
+        && let Some(advice) = addresses::advice_for_lost_start(path)
+    {
+        let summary = format!("{path:?} is not an address");
+        let error = Diagnostic::error(codes::SPECIFICATION_OUTPUT, summary);
+        return Err(Failure::of(error.with_help(advice)));
+    }
     let lists_fields = path.is_none() && (arguments.all || arguments.json);
 
     let (field, is_project) = match loader.stored_output(path)? {
@@ -101,7 +109,10 @@ async fn evaluate(
 ) -> Result<(Field, bool), Error> {
     let workspace = loader.open()?;
     let value = match path {
-        Some(_) => workspace.output(path).await?,
+        Some(path) => match workspace.output(Some(path)).await {
+            Ok(value) => value,
+            Err(error) => return Err(workspace.suggest_output(path, error).await),
+        },
         None if lists_fields => workspace.fields_and_outputs().await?,
         None => workspace.outputs().await?,
     };

@@ -17,6 +17,7 @@ use super::outline;
 use super::paint::{Color, Paint};
 use super::parallel;
 use super::published::ValueChanges;
+use super::stage_advice::{AdvisedCommands, with_stage};
 use super::text::{plain_line, some_of};
 use super::wrap::wrap;
 
@@ -74,6 +75,8 @@ pub(crate) struct Wording {
     pub advice: fn(&str) -> String,
     /// Set if addresses have Terraform's spelling.
     pub addresses: Option<&'static TerraformAddresses>,
+    /// The value of `--stage`, which advised commands have to repeat.
+    pub stage: Option<&'static str>,
 }
 
 impl Wording {
@@ -120,9 +123,21 @@ impl Wording {
         }
     }
 
+    /// Rewrites the commands in a message, so that they work if the reader copies them.
+    pub(crate) fn commands(self, text: &str) -> String {
+        self.repeat_stage(&(self.advice)(text), AdvisedCommands::Requested)
+    }
+
+    fn repeat_stage(self, text: &str, advised: AdvisedCommands) -> String {
+        match self.stage {
+            Some(stage) => with_stage(text, stage, advised),
+            None => text.to_owned(),
+        }
+    }
+
     /// Rewrites a message of pravo's own.
     pub(crate) fn message(self, text: &str) -> String {
-        let text = (self.advice)(text);
+        let text = self.commands(text);
         match self.addresses {
             Some(known) => known.in_text(&text),
             None => text,
@@ -141,7 +156,8 @@ impl Wording {
         {
             diagnostic.summary = self.progress(&diagnostic.summary);
         }
-        diagnostic.help = self.message(&diagnostic.help);
+        diagnostic.summary = self.repeat_stage(&diagnostic.summary, AdvisedCommands::Requested);
+        diagnostic.help = self.repeat_stage(&self.message(&diagnostic.help), AdvisedCommands::All);
         if let Some(known) = self.addresses {
             diagnostic.path = known.in_text(&diagnostic.path);
         }
@@ -172,6 +188,7 @@ impl Default for Wording {
             no_changes: no_changes_line,
             advice: str::to_owned,
             addresses: None,
+            stage: None,
         }
     }
 }
@@ -300,7 +317,7 @@ pub(super) fn counts(
         };
         lines.push((wording.changes)(plan.summary, paint) + &actions);
     } else if plan.held_back.is_empty() {
-        lines.push((wording.no_changes)(plan.graph, paint));
+        lines.push(wording.commands(&(wording.no_changes)(plan.graph, paint)));
     }
     lines
 }
@@ -378,6 +395,16 @@ pub fn no_changes_line(counts: GraphCounts, paint: Paint) -> String {
                  infrastructure."
             );
         }
+    }
+    line
+}
+
+/// Like [`no_changes_line`], for an apply. Its user may have come from `pravo drift`, and needs to
+/// know how to repair what that has found.
+pub(crate) fn nothing_to_apply_line(counts: GraphCounts, paint: Paint) -> String {
+    let mut line = no_changes_line(counts, paint);
+    if counts.not_read > 0 {
+        line.push_str(" To repair drift, apply with -refresh=all.");
     }
     line
 }

@@ -41,6 +41,7 @@ pub(super) fn of(program: Program) -> Wording {
             Program::OpenTofu => |text| advice::rewrite(text, "tofu"),
         },
         addresses: Some(&ADDRESSES),
+        stage: None,
     }
 }
 

@@ -512,3 +512,127 @@ pet: $random.#Resource.random_pet & {prefix: "\(size)\(release)", length: words}
     sandbox.pravo("destroy --auto-approve").exits(0);
     assert_eq!(changed("-t release=2"), "");
 }
+
+#[test]
+fn advice_repeats_the_given_stage() {
+    let sandbox = checkout(WITH_DEFAULT);
+    apply(&sandbox, "--stage prod");
+    sandbox
+        .pravo("plan --stage prod")
+        .exits(0)
+        .prints(&["run pravo drift --stage prod to compare"]);
+    sandbox
+        .pravo("state show nothing --stage prod")
+        .exits(1)
+        .says(&["pravo state list --stage prod shows"]);
+
+    let project = Sandbox::new();
+    project.write("main.tf", "resource \"terraform_data\" \"a\" {}\n");
+    project.pravo("init").exits(0);
+    project.write(".terraform/environment", "prod");
+    let tfstate = json!({
+        "version": 4, "terraform_version": "1.9.0", "serial": 1, "lineage": "one", "outputs": {},
+        "resources": [{
+            "mode": "managed", "type": "terraform_data", "name": "a",
+            "provider": "provider[\"terraform.io/builtin/terraform\"]",
+            "instances": [{"schema_version": 0, "attributes": {"id": "a"}}],
+        }],
+    });
+    project.write("terraform.tfstate", tfstate.to_string());
+    project
+        .pravo("plan --stage default")
+        .exits(1)
+        .says(&["pravo state import-tfstate --stage default"]);
+}
+
+#[test]
+fn an_empty_variable_does_not_choose_the_default_stage() {
+    let empty = [("PRAVO_STAGE", "")];
+    let sandbox = checkout(WITH_DEFAULT);
+    for command in [APPLY, "plan", "output", "state list"] {
+        run_with(&sandbox, &empty, command)
+            .exits(1)
+            .says(&["PRAVO_STAGE is set but empty"]);
+    }
+    run_with(&sandbox, &empty, "plan --stage prod").exits(0);
+
+    let without_stages = Sandbox::initialised(ROOT);
+    run_with(&without_stages, &empty, "plan -t stage=a").exits(0);
+}
+
+#[test]
+fn an_apply_without_changes_says_how_to_repair_drift() {
+    let sandbox = checkout(WITH_DEFAULT);
+    apply(&sandbox, "");
+    sandbox
+        .pravo(APPLY)
+        .exits(0)
+        .prints(&["with the infrastructure. To repair drift, apply with -refresh=all.\n"]);
+}
+
+#[test]
+fn a_stage_in_the_place_of_an_argument_gets_advice() {
+    let sandbox = checkout(WITH_DEFAULT);
+    for command in ["plan", "apply", "destroy", "show"] {
+        sandbox
+            .pravo(&format!("{command} prod"))
+            .exits(1)
+            .says(&["write --stage prod"]);
+        let other = sandbox.pravo(&format!("{command} other")).exits(1);
+        assert!(!other.stderr.contains("--stage"), "{}", other.stderr);
+    }
+    sandbox
+        .pravo("workspace new qa")
+        .exits(1)
+        .says(&["pravo state create --stage qa"]);
+}
+
+#[test]
+fn a_mistyped_output_gets_a_suggestion() {
+    let sandbox = checkout(WITH_DEFAULT);
+    sandbox.write(
+        "sites.cue",
+        r#"package demo
+sites: "www.example.com": filename: "index.html"
+logins: {"hunter.two": "x"} @sensitive()
+"#,
+    );
+    apply(&sandbox, "");
+    for (line, advice) in [
+        ("output nmae", "did you mean name?"),
+        (
+            "output sites.www.example.com.filename",
+            r#"did you mean 'sites."www.example.com".filename'?"#,
+        ),
+        ("output .name", "single quotes"),
+        ("state show .name", "single quotes"),
+    ] {
+        sandbox.pravo(line).exits(1).says(&[advice]);
+    }
+    let secret = sandbox.pravo("output logins.hunter.twx").exits(1);
+    assert!(!secret.stderr.contains("two"), "{}", secret.stderr);
+
+    let project = Sandbox::new();
+    project.write("main.tf", "output \"sites\" { value = { \"a.b\" = 1 } }\n");
+    project.pravo("init").exits(0);
+    project.pravo(APPLY).exits(0);
+    project
+        .pravo("output sites.a.b")
+        .exits(1)
+        .says(&[r#"did you mean 'sites."a.b"'?"#]);
+}
+
+#[test]
+fn the_list_of_stages_mentions_a_state_from_before_them() {
+    let state = r#"state: redb: path: "\(stage).state""#;
+    let sandbox = Sandbox::initialised(&ROOT.replace("string @", r#"*"dev" | string @"#));
+    configure(&sandbox, state);
+    apply(&sandbox, "-t stage=prod");
+
+    configure(&sandbox, &format!("{WITH_DEFAULT}, {state}"));
+    let listed = sandbox
+        .pravo("stages")
+        .exits(0)
+        .says(&["the stage prod has no state", "stage_suffix"]);
+    assert!(!listed.stderr.contains("stage dev"), "{}", listed.stderr);
+}

@@ -16,6 +16,10 @@ use crate::{Error, Loader};
 /// Parses an address that is either a CUE path or in Terraform's spelling. A text that is valid in
 /// both is read as a CUE path. The labels of a CUE path may lack their quotes.
 pub fn parse(text: &str) -> Result<Address, String> {
+    if let Some(advice) = advice_for_lost_start(text) {
+        return Err(format!("{text:?} is not an address; {advice}"));
+    }
+
     text.parse()
         .or_else(|error: AddressError| match text.parse::<Target>() {
             Ok(target) => target.address(None).map_err(|error| error.to_string()),
@@ -27,6 +31,16 @@ pub fn parse(text: &str) -> Result<Address, String> {
                 }
             }),
         })
+}
+
+/// Advice for an address that starts with a dot, as `$publish.name` does once a shell has expanded
+/// `$publish` as a variable.
+#[doc(hidden)]
+pub fn advice_for_lost_start(text: &str) -> Option<&'static str> {
+    text.starts_with('.').then_some(
+        "if it starts with a name such as $publish, put it in single quotes, so that the shell \
+         does not expand that name",
+    )
 }
 
 /// Parses a CUE path whose quotes a shell may have removed, such as `teams.data-eng.logs`.
@@ -56,7 +70,7 @@ fn with_quoted_label(part: &str) -> String {
 }
 
 /// What is left of an address that is pasted into a shell.
-fn without_quotes(address: &Address) -> String {
+pub(crate) fn without_quotes(address: &Address) -> String {
     address.as_str().replace('"', "")
 }
 

@@ -1,6 +1,7 @@
 //! `pravo stages`: the stages of a root, or the workspaces of a project, with their last applies.
 
 use pravo_diag::{Diagnostic, Severity};
+use pravo_model::settings::StateSettings;
 use pravo_model::specification::Kind;
 use pravo_model::state::{Origin, StateStore as _, TransactionId, TransactionRecord};
 use pravo_state::State;
@@ -8,6 +9,7 @@ use pravo_terraform::tree::is_project;
 
 use crate::parameters::workspaces::DEFAULT;
 use crate::run::apply::Operation;
+use crate::state_check::stage::state_from_before_stages;
 use crate::{Error, Loader};
 
 /// One stage of a root.
@@ -41,6 +43,24 @@ impl Loader {
         } else {
             Ok(listed)
         }
+    }
+
+    /// Advises `--stage` if `word`, which a command could not use as an argument, is a stage.
+    #[doc(hidden)]
+    pub fn advice_for_stage_name(&self, word: &str) -> Option<String> {
+        // Terraform mode lacks the option.
+        if self.terraform_addresses.is_some() {
+            return None;
+        }
+
+        // A pull request may not look at the states of other workspaces.
+        let names = if self.trust().is_reviewed() {
+            self.stage_names()
+        } else {
+            self.listed_stages()
+        };
+        let is_stage = names.ok()?.iter().any(|name| name == word);
+        is_stage.then(|| format!("to choose the stage {word}, write --stage {word}"))
     }
 
     /// Reads the state of every stage. Few people may read all of them, so a state that cannot be
@@ -105,6 +125,10 @@ fn read_state(loader: &Loader) -> Result<StageState, Error> {
         None => None,
     };
 
+    if view.last_transaction()?.is_none() {
+        note_earlier_state(loader, state.settings());
+    }
+
     let heads = view.heads()?;
     let resources = heads.iter().filter(|(_, head)| head.kind == Kind::Resource);
     Ok(StageState {
@@ -113,4 +137,17 @@ fn read_state(loader: &Loader) -> Result<StageState, Error> {
         last_apply,
         origin,
     })
+}
+
+/// Tells the user if a stage with an empty state may have been deployed before the root had stages.
+fn note_earlier_state(loader: &Loader, settings: &StateSettings) {
+    if let Ok(root) = loader.parse_sharing_tags()
+        && let Some(stage) = root.stage()
+        && let Some(earlier) = state_from_before_stages(loader, &root, settings)
+    {
+        loader.reporter.note(&format!(
+            "Note: the stage {stage} has no state, but this root has one at {earlier}. To keep \
+             using that state, set stage_suffix; see pravo plan --stage {stage}."
+        ));
+    }
 }

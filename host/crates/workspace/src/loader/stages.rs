@@ -61,13 +61,14 @@ impl Loader {
     /// What a reader gets. A test may name its own stage, or run on a directory without stages, so
     /// `--stage` is only its fallback.
     pub(super) fn stage_request(&self) -> StageRequest {
+        let request = self.parameters.stage.request_for_list(self.environment());
         if self.purpose.is_test() {
             return StageRequest {
                 required: None,
-                fallback: self.stage_choice(),
+                fallback: request.required.or(request.fallback),
             };
         }
-        self.parameters.stage.request(self.environment())
+        request
     }
 
     /// Reads the stages and the choice among them from the root's own package, without its imports.

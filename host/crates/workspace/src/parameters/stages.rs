@@ -39,6 +39,21 @@ impl StageOption {
         request
     }
 
+    /// Like [`StageOption::request`], for the stages that a root lists. An empty `PRAVO_STAGE` is
+    /// usually a variable that a pipeline lacks, so it is refused like any name that is not listed,
+    /// and does not select the default stage.
+    pub(crate) fn request_for_list(&self, environment: &Environment) -> StageRequest {
+        let mut request = self.request(environment);
+        let is_empty = environment
+            .get(VARIABLE)
+            .is_some_and(|name| name.is_empty());
+        if *self == Self::FromEnvironment && is_empty {
+            let by = format!("{VARIABLE} is set but empty, so it");
+            request.fallback = Some(StageChoice::new("", &by));
+        }
+        request
+    }
+
     /// The stage that the option or the environment variable names.
     pub(crate) fn choice(&self, environment: &Environment) -> Option<StageChoice> {
         let request = self.request(environment);

@@ -226,7 +226,11 @@ impl StateCheck<'_> {
             has_asked_backend,
             has_stages: !StageTags::of(self.root).is_only_one(),
             lists_stages: self.root.stages().is_some(),
-            state_from_before_stages: self.state_from_before_stages(),
+            state_from_before_stages: super::stage::state_from_before_stages(
+                self.loader,
+                self.root,
+                &self.settings.state,
+            ),
             reads_other_roots: !self.settings.roots.is_empty(),
         })
     }

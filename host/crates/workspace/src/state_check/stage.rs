@@ -8,10 +8,10 @@ use std::sync::Arc;
 use pravo_diag::Diagnostic;
 use pravo_model::settings::StateSettings;
 use pravo_model::state::{Annotation, AnnotationKey, StateError, StateStore as _, StateView};
+use pravo_specification::Root;
 use pravo_state::State;
 use serde::{Deserialize, Serialize};
 
-use super::StateCheck;
 use crate::base::store::is_same_place;
 use crate::parameters::workspaces::{state_of, without_suffix};
 use crate::{Error, Loader};
@@ -72,30 +72,31 @@ pub(crate) fn check_if_readable(stage: Option<&str>, state: &State) -> Result<()
         .map_or(Ok(()), |view| check(stage, state, &*view))
 }
 
-impl StateCheck<'_> {
-    /// The place of the state that the root used before it listed stages, if that state has records
-    /// and belongs to no other stage. The selected stage's own state is empty.
-    pub(super) fn state_from_before_stages(self) -> Option<String> {
-        let stages = self.root.stages()?;
-        let stage = stages.evaluated();
-        let settings = without_suffix(&self.settings.state, stage)?;
+/// The place of the state that the root used before it listed stages, if that state has records
+/// and belongs to no other stage. The selected stage's own state is empty.
+pub(crate) fn state_from_before_stages(
+    loader: &Loader,
+    root: &Root,
+    own: &StateSettings,
+) -> Option<String> {
+    let stages = root.stages()?;
+    let stage = stages.evaluated();
+    let settings = without_suffix(own, stage)?;
 
-        // The login may be limited to the stage's own state, so a failure is no evidence.
-        let state = self.loader.store(&settings).ok()?.without_warnings();
-        let view = state.view().ok()?;
-        if state.has_moved() || view.heads().ok()?.is_empty() {
-            return None;
-        }
-
-        let is_of_other_stage = match stored_stage(&*view).ok()? {
-            Some(owner) => owner != stage,
-            None => stages.names.iter().any(|other| {
-                state_of_stage(self.loader, other)
-                    .is_some_and(|other| is_same_place(&other, &settings))
-            }),
-        };
-        (!is_of_other_stage).then(|| state.to_string())
+    // The login may be limited to the stage's own state, so a failure is no evidence.
+    let state = loader.store(&settings).ok()?.without_warnings();
+    let view = state.view().ok()?;
+    if state.has_moved() || view.heads().ok()?.is_empty() {
+        return None;
     }
+
+    let is_of_other_stage = match stored_stage(&*view).ok()? {
+        Some(owner) => owner != stage,
+        None => stages.names.iter().any(|other| {
+            state_of_stage(loader, other).is_some_and(|other| is_same_place(&other, &settings))
+        }),
+    };
+    (!is_of_other_stage).then(|| state.to_string())
 }
 
 /// The state of a listed stage, if its settings can be evaluated.

@@ -6,6 +6,7 @@ mod memory;
 pub(crate) mod outputs;
 mod provider_changes;
 mod shell;
+mod suggestions;
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock};

@@ -14,6 +14,7 @@ use pravo_model::{Address, Path, PathStep, Segment, Value};
 use pravo_specification::{Root, missing_tags};
 use pravo_terraform::tree::{Tree, is_project};
 
+use super::suggestions::suggest_path;
 use crate::base::values::some_of;
 use crate::root::published;
 use crate::state_check::check_backend;
@@ -403,10 +404,13 @@ fn select(outputs: &Output, segments: &[Segment], written: Option<&str>) -> Resu
         .as_ref()
         .and_then(|path| Some((path, outputs.value.get(path)?)))
     else {
-        return Err(Error::of(Diagnostic::error(
+        let written = written.unwrap_or_default();
+        let error = Diagnostic::error(
             codes::SPECIFICATION_OUTPUT,
-            format!("there is no field {}", written.unwrap_or_default()),
-        )));
+            format!("there is no field {written}"),
+        );
+        let help = suggest_path(written, outputs).unwrap_or_default();
+        return Err(Error::of(error.with_help(help)));
     };
     let rebased = |mark: &Path| match mark.steps().strip_prefix(path.steps()) {
         Some(below) => Some(Path(below.to_vec())),

@@ -34,8 +34,15 @@ impl Loader {
     }
 
     pub(crate) fn read_plan_file(&self, file: &Path) -> Result<Vec<u8>, Error> {
-        pravo_files::read_bytes(&self.resolve(file), MAX_BYTES)
-            .map_err(|error| Error::file("read the plan", file, &error))
+        pravo_files::read_bytes(&self.resolve(file), MAX_BYTES).map_err(|error| {
+            let mut error = Error::file("read the plan", file, &error);
+            if let Some(first) = error.diagnostics.first_mut()
+                && let Some(advice) = self.advice_for_stage_name(&file.to_string_lossy())
+            {
+                first.help = advice;
+            }
+            error
+        })
     }
 
     /// Decodes the plan of this root, which was read from `file`.
