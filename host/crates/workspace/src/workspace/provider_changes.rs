@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use pravo_model::state::TransactionId;
+use pravo_model::state::{StateView, TransactionId};
 use pravo_registry::{Entry, LockFile, Origin};
 
 use super::activity::{Identity, stored};
@@ -81,12 +81,12 @@ impl ComparedRelease {
 
 impl Workspace {
     /// A line for each provider whose release has changed, and for each permission that may be new.
-    pub(crate) fn provider_changes(&self) -> Result<Vec<String>, Error> {
+    pub(crate) fn provider_changes(&self, view: &dyn StateView) -> Result<Vec<String>, Error> {
         let lock = self.loader.read_lock()?.unwrap_or_default();
         let target = self.loader.guard().map(|guard| guard.lock_of_target());
         let recorded = match &target {
             Some(_) => BTreeMap::new(),
-            None => self.last_releases(&lock)?,
+            None => last_releases(view, &lock)?,
         };
 
         // The releases come first, so that one provider's permissions cannot push another
@@ -121,25 +121,27 @@ impl Workspace {
         }
         Ok([release_lines, permission_lines].concat())
     }
+}
 
-    /// The release of each locked provider in the last transaction that ran it, by import path.
-    fn last_releases(&self, lock: &LockFile) -> Result<BTreeMap<String, ComparedRelease>, Error> {
-        let view = self.view()?;
-        let mut releases = BTreeMap::new();
-        for transaction in view.transactions()?.iter().rev().take(MAX_TRANSACTIONS) {
-            if lock
-                .packages()
-                .all(|package| releases.contains_key(&package.to_string()))
-            {
-                break;
-            }
-            let report = stored(&*view, TransactionId(transaction.id))?.unwrap_or_default();
-            for activity in &report.providers {
-                releases
-                    .entry(activity.provider.package.clone())
-                    .or_insert_with(|| ComparedRelease::of_record(&activity.provider));
-            }
+/// The release of each locked provider in the last transaction that ran it, by import path.
+fn last_releases(
+    view: &dyn StateView,
+    lock: &LockFile,
+) -> Result<BTreeMap<String, ComparedRelease>, Error> {
+    let mut releases = BTreeMap::new();
+    for transaction in view.transactions()?.iter().rev().take(MAX_TRANSACTIONS) {
+        if lock
+            .packages()
+            .all(|package| releases.contains_key(&package.to_string()))
+        {
+            break;
         }
-        Ok(releases)
+        let report = stored(view, TransactionId(transaction.id))?.unwrap_or_default();
+        for activity in &report.providers {
+            releases
+                .entry(activity.provider.package.clone())
+                .or_insert_with(|| ComparedRelease::of_record(&activity.provider));
+        }
     }
+    Ok(releases)
 }

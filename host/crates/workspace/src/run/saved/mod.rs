@@ -83,12 +83,15 @@ impl Workspace {
     pub(crate) fn encode_plan(&self, plan: &CheckedPlan) -> Result<EncodedPlan, Error> {
         self.allow_saving()?;
         let keys = self.store.keys();
+        let view = self.view()?;
         let mut plan = plan
             .plan
-            .without_secrets(self.providers(), &*self.view()?)
+            .without_secrets(self.providers(), &*view)
             .map_err(Error::of)?;
         plan.set_activity(self.activity_of_plan());
-        plan.set_provider_changes(self.provider_changes()?);
+        plan.set_provider_changes(self.provider_changes(&*view)?);
+        drop(view);
+
         if keys.is_empty() {
             for tag in plan.withhold_tags() {
                 let what = codec::describe(&tag);
