@@ -94,7 +94,7 @@ fn a_stage_goes_to_the_roots_that_have_it() {
     let repository = Sandbox::new();
     let stages = "$settings: stages: [\"dev\", \"prod\"]\nstage: string @tag(stage)\n";
     let network = "subnet: #Data & {input: stage}\n$publish: name: subnet.output";
-    let shop = "$settings: roots: network: \"stage\": stage\n\
+    let shop = "$settings: roots: network: of_stage: stage\n\
                 server: #Data & {input: $roots.network.name}";
     let lab = "$settings: stages: [\"dev\"]\nbench: #Data";
     write_cue(&repository, "network", &[], &format!("{stages}{network}"));
