@@ -221,3 +221,13 @@ fn docs_show_a_binary_s_types() {
         .exits(1)
         .says(&["did you mean trace_object?"]);
 }
+
+#[test]
+fn another_version_of_a_bundled_provider_needs_a_source_and_not_an_upgrade() {
+    let sandbox = root("hashicorp/tls", r#"$p: $version: "99.0.0""#);
+    let refused = sandbox
+        .pravo("init --upgrade")
+        .exits(1)
+        .says(&[r#"$source: "terraform://hashicorp/tls""#]);
+    assert!(!refused.stderr.contains("--upgrade"), "{}", refused.stderr);
+}

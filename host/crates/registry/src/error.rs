@@ -396,9 +396,9 @@ impl Error {
                 "Its providers are {}.",
                 comma_separated(required.iter().map(Package::short))
             ),
-            Error::Version { .. } => "Change $version, or make a matching version available. If \
-                                      pravo.lock pins another version, run pravo init --upgrade."
-                .to_owned(),
+            Error::Version { .. } => {
+                "Change $version, or make a matching version available.".to_owned()
+            }
             Error::Manifest { error, .. } => error.help().to_owned(),
             Error::Component { .. } => {
                 "Check $source, or build the provider. Paths are relative to the root.".to_owned()

@@ -167,10 +167,14 @@ impl<'i> ComponentInstaller<'i> {
         let found = match search.versions(|_| false) {
             Err(error) => return error,
             Ok(versions) if versions.available.is_empty() => {
-                format!("no version of it, and pravo.lock pins {version}")
+                format!(
+                    "no version of it, and pravo.lock pins {version}; pravo init --upgrade \
+                     selects another"
+                )
             }
             Ok(versions) => format!(
-                "{} but no longer {version}, which pravo.lock pins",
+                "{} but no longer {version}, which pravo.lock pins; pravo init --upgrade selects \
+                 another",
                 version::newest(&versions.available)
             ),
         };

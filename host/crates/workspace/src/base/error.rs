@@ -58,10 +58,17 @@ impl Error {
     /// Converts any registry error. The environment determines which configuration file the help
     /// text mentions.
     pub fn registry_in(error: &pravo_registry::Error, environment: &crate::Environment) -> Self {
-        Self::of(
-            Diagnostic::error(registry_code(error), error.to_string())
-                .with_help(error.help_in(environment)),
-        )
+        let mut help = error.help_in(environment);
+        if let pravo_registry::Error::Version { package, .. } = error
+            && pravo_registry::bundled::get(package).is_some()
+        {
+            help.push_str(&format!(
+                " pravo bundles only one version of this provider. The others need $source: \
+                 \"terraform://{}\" (for .tf files, in $terraform: $source: PROVIDER).",
+                package.short()
+            ));
+        }
+        Self::of(Diagnostic::error(registry_code(error), error.to_string()).with_help(help))
     }
 
     /// The summary of the first diagnostic.
