@@ -370,3 +370,30 @@ fn a_provider_cannot_replace_the_file_of_a_component() {
         .says(&["write probe.wasm", "refused"]);
     probe.run("init --check").exits(0);
 }
+
+#[test]
+fn the_description_of_a_bundled_provider_has_the_exceptions_that_are_enforced() {
+    let files = [
+        (".env", true),
+        (".hidden/file", true),
+        ("prod.tfvars", true),
+        ("generated.cue", false),
+        ("pravo.lock", false),
+        (".pravo/file", false),
+    ];
+    for (file, is_writable) in files {
+        let root = Sandbox::with(&format!(
+            r#"package demo
+            import "pravo.dev/providers/hashicorp/local"
+            $local: local.#Provider
+            a: $local.#Resource.local_file & {{filename: {file:?}, content: "written = 1"}}"#
+        ));
+        root.pravo("init").exits(0).prints(&[
+            "can use hidden and variable files too, but cannot write pravo's own files or this \
+             root's code",
+        ]);
+        root.pravo(APPLY).exits(i32::from(!is_writable));
+        let content = std::fs::read_to_string(root.path().join(file)).unwrap_or_default();
+        assert_eq!(content == "written = 1", is_writable, "{file}");
+    }
+}

@@ -297,6 +297,13 @@ impl InstanceGroup {
     fn remarks(&self) -> Vec<PermissionLine> {
         let grants = &self.grants;
         let mut remarks = Vec::new();
+        let may_write = grants.fs.iter().any(|grant| grant.access == Access::Write);
+        if self.enforcement == (Enforcement::Sandbox { is_bundled: true }) && may_write {
+            remarks.push(
+                "can use hidden and variable files too, but cannot write pravo's own files or \
+                 this root's code",
+            );
+        }
         if self.enforcement == (Enforcement::Sandbox { is_bundled: false }) {
             if !grants.fs.is_empty() {
                 remarks.push(
@@ -304,7 +311,7 @@ impl InstanceGroup {
                      variable files unless they are named above",
                 );
             }
-            if grants.fs.iter().any(|grant| grant.access == Access::Write) {
+            if may_write {
                 remarks.push(
                     "cannot write this root's code or lock files, nor hidden files or another \
                      root's code unless they are named above",
