@@ -61,8 +61,12 @@ fn no_output_for_people_has_a_command_for_a_runner() {
 #[test]
 fn data_for_programs_is_exact() {
     let root = Root::with_guests(&resource("a", "#Echo", COMMANDS));
-    root.run(APPLY);
     let stdout = |line| root.0.pravo(line).exits(0).stdout;
+    root.run("plan --out saved");
+    for line in ["plan --json", "show saved --json"] {
+        assert!(stdout(line).contains("see ##[warning]c"), "{line}");
+    }
+    root.run(APPLY);
 
     assert_eq!(stdout("output --raw a.output"), COMMANDS);
     assert_eq!(
