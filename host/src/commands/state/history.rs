@@ -5,7 +5,6 @@ use std::str::FromStr;
 
 use pravo_model::state::{Origin, Record, StateView, TransactionId, TransactionRecord};
 use pravo_model::{Address, Prefixes, Value};
-use pravo_registry::Package;
 use pravo_specification::PROVIDERS;
 use pravo_workspace::activity::{self, Identity};
 use pravo_workspace::records::Schemas;
@@ -19,13 +18,19 @@ use crate::render::diff::{Body, write_body};
 use crate::render::document::{attributes, head};
 use crate::render::marks::Marks;
 use crate::render::plan::View;
-use crate::render::text::some_of;
+use crate::render::text::{counted, some_of};
 use crate::render::time::utc;
 
-/// The value of `--provider`: a provider, and optionally one of its versions.
+/// What the log shows in place of a version that was not recorded.
+const UNKNOWN_VERSION: &str = "unknown";
+
+/// The value of `--provider`: a provider, a version, or both.
 #[derive(Clone, Debug)]
 pub(super) struct ProviderFilter {
-    package: Package,
+    /// The value as it was typed.
+    text: String,
+    /// A name, an import path or a source, in lower case.
+    name: Option<String>,
     version: Option<String>,
 }
 
@@ -33,29 +38,37 @@ impl FromStr for ProviderFilter {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let (name, version) = match text.split_once('@') {
-            Some((name, version)) => (name, Some(version.trim_start_matches('v'))),
-            None => (text, None),
+        // The log puts `@` before a version, whereas `init` and `activity` put a space there.
+        let text = text.trim();
+        let (name, version) = match text.rsplit_once(['@', ' ']) {
+            Some((name, version)) => (Some(name.trim_end()), Some(version)),
+            None if is_whole_version(text.trim_start_matches('v')) => (None, Some(text)),
+            None => (Some(text), None),
         };
-        let package = name.parse().or_else(|_| Package::from_short(name));
+        if name == Some("") {
+            return Err("name a provider, as in acme/dns or acme/dns@1.4.2".to_owned());
+        }
+
         // A part of a version would match nothing, which would look like a reassuring answer.
-        let is_whole = |version: &str| {
-            let numbers = version
-                .split(['-', '+'])
-                .next()
-                .unwrap_or(version)
-                .split('.');
-            numbers.clone().count() == 3
-                && numbers.clone().all(|number| number.parse::<u64>().is_ok())
-        };
-        if !version.is_none_or(is_whole) {
+        let version = version.map(|version| version.trim_start_matches('v'));
+        if !version.is_none_or(|version| version == UNKNOWN_VERSION || is_whole_version(version)) {
             return Err("write a whole version, as in acme/dns@1.4.2".to_owned());
         }
         Ok(Self {
-            package: package.map_err(|error| error.to_string())?,
+            text: text.to_owned(),
+            name: name.map(str::to_lowercase),
             version: version.map(str::to_owned),
         })
     }
+}
+
+/// Whether a text has all three numbers of a version.
+fn is_whole_version(text: &str) -> bool {
+    let numbers = text.split(['-', '+']).next().unwrap_or(text);
+    numbers.split('.').count() == 3
+        && numbers
+            .split('.')
+            .all(|number| number.parse::<u64>().is_ok())
 }
 
 impl ProviderFilter {
@@ -68,8 +81,15 @@ impl ProviderFilter {
             }
             _ => true,
         };
-        provider.provider == self.package.to_string() && has_version
+        let name = self.name.as_deref();
+        has_version && name.is_none_or(|name| provider.is_called(name))
     }
+}
+
+/// Whether two addresses are equal, or one of them only leaves out leading parts of the other.
+fn have_same_ending(one: &str, other: &str) -> bool {
+    let mut parts = one.rsplit('/').zip(other.rsplit('/'));
+    parts.all(|(left, right)| left == right)
 }
 
 /// A provider that ran in a transaction or in its plan.
@@ -93,10 +113,23 @@ impl LoggedProvider {
         }
     }
 
+    /// The import path without its prefix, such as `hashicorp/aws`.
+    fn name(&self) -> &str {
+        self.provider.trim_start_matches(PROVIDERS)
+    }
+
+    /// Whether `wanted` is a spelling of the provider's name or of its source. A part that only one
+    /// side has, such as the registry, is ignored, because an audit must not miss a transaction.
+    fn is_called(&self, wanted: &str) -> bool {
+        let source = self.source.as_deref().map(str::to_lowercase);
+        have_same_ending(wanted, self.name())
+            || source.is_some_and(|source| have_same_ending(wanted, &source))
+    }
+
     /// The name and the version, as `--provider` takes them.
     fn label(&self) -> String {
-        let name = self.provider.trim_start_matches(PROVIDERS);
-        format!("{name}@{}", self.version.as_deref().unwrap_or("unknown"))
+        let version = self.version.as_deref().unwrap_or(UNKNOWN_VERSION);
+        format!("{}@{version}", self.name())
     }
 }
 
@@ -252,13 +285,15 @@ pub(super) fn log(
     });
 
     if let Some(filter) = provider {
+        let has_match = |logged: &LoggedTransaction| {
+            let mut providers = logged.providers.iter();
+            providers.any(|provider| filter.matches(provider))
+        };
+        if !log.iter().any(has_match) {
+            note_no_match(context, filter, &log);
+        }
         note_missing_releases(context, &log);
-        log.retain(|logged| {
-            logged
-                .providers
-                .iter()
-                .any(|provider| filter.matches(provider))
-        });
+        log.retain(has_match);
     }
 
     if json {
@@ -272,6 +307,38 @@ pub(super) fn log(
             .for_each(|logged| context.terminal.line(&logged.line()));
     }
     Ok(Done::Success)
+}
+
+/// Says that a search by provider has found nothing, and what the history has instead. An empty
+/// answer alone would look the same for a misspelled name as for a provider that never ran.
+fn note_no_match(context: &CommandContext, filter: &ProviderFilter, log: &[LoggedTransaction]) {
+    let providers = log.iter().flat_map(|logged| &logged.providers);
+    let labels: BTreeSet<String> = providers.map(LoggedProvider::label).collect();
+    let recorded = if labels.is_empty() {
+        "none".to_owned()
+    } else {
+        some_of(&labels, labels.len())
+    };
+
+    // The commands that edit the state run no provider, so they have nothing to record.
+    let unrecorded = log
+        .iter()
+        .filter(|logged| logged.providers.is_empty())
+        .filter(|logged| !logged.record.command.starts_with("state "))
+        .count();
+
+    let lines = [
+        format!(
+            "Note: no provider matches {} in {}.",
+            filter.text,
+            counted(log.len(), "transaction")
+        ),
+        format!("  Providers that ran: {recorded}"),
+        format!("  Transactions with no record of their providers: {unrecorded}"),
+    ];
+    for line in lines {
+        context.terminal.note(&line.replace(char::is_control, " "));
+    }
 }
 
 /// Warns that a search by provider can miss the transactions that changed objects without
