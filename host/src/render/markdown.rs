@@ -12,7 +12,7 @@ use super::entry::PlanEntry;
 use super::line::{Line, Sign};
 use super::outline;
 use super::paint::Paint;
-use super::plan::{PARTIAL, PlanFormat, View, plan_line, totals};
+use super::plan::{PARTIAL, PlanFormat, View, held_back_sentence, plan_line, totals};
 use super::published::ValueChanges;
 use super::text::{counted, plain_line};
 
@@ -78,13 +78,7 @@ fn markdown(
     is_partial: bool,
     format: PlanFormat,
 ) -> String {
-    let title = if plan.has_changes() || !values.is_empty() {
-        let mut parts = vec![plan_line(plan.summary, Paint::plain())];
-        parts.extend(values.summary_lines(Paint::plain()));
-        parts.join(" ")
-    } else {
-        "No changes.".to_owned()
-    };
+    let title = title(plan, values, !provider_changes.is_empty(), is_partial);
     let mut entries = outline::entries(plan, values, format);
     outline::sort_by_importance(&mut entries);
     let (destructive, others) =
@@ -93,6 +87,7 @@ fn markdown(
     let mut blocks = vec![format!("### {title}\n")];
     blocks.extend(provenance.map(state_and_tags));
     blocks.extend(is_partial.then(|| format!("{PARTIAL}\n")));
+    blocks.extend(labelled_spans("Held back", &plan.held_back).map(|line| line + "\n"));
     blocks.push(providers(provider_changes));
     blocks.push(warnings(&super::warnings::fold(&plan.warnings)));
     let (mut items, unlisted) = fitting(
@@ -127,6 +122,36 @@ fn markdown(
     blocks.insert(1, caution(destructive.len(), unlisted, without_diff));
     blocks.retain(|block| !block.is_empty());
     blocks.join("\n")
+}
+
+/// The heading. Many reviewers read nothing else, so it says "No changes." only if that is the
+/// whole truth.
+fn title(
+    plan: &PlanDocument,
+    values: ValueChanges<'_>,
+    has_provider_changes: bool,
+    is_partial: bool,
+) -> String {
+    let mut sentences = Vec::new();
+    if plan.has_changes() || !values.is_empty() {
+        sentences.push(plan_line(plan.summary, Paint::plain()));
+        sentences.extend(values.summary_lines(Paint::plain()));
+    }
+    sentences.extend(held_back_sentence(plan.held_back.len()));
+    if !sentences.is_empty() {
+        return sentences.join(" ");
+    }
+
+    let scope = if is_partial {
+        " in the part that was planned"
+    } else {
+        ""
+    };
+    if has_provider_changes {
+        format!("No changes to resources{scope}, but providers have changed.")
+    } else {
+        format!("No changes{scope}.")
+    }
 }
 
 /// Lists the providers that have changed, and their permissions.

@@ -347,6 +347,15 @@ pub(super) fn totals(
     lines
 }
 
+/// The sentence for a heading that counts the resources that are held back, if there are any.
+pub(super) fn held_back_sentence(count: usize) -> Option<String> {
+    match count {
+        0 => None,
+        1 => Some("1 resource is held back.".to_owned()),
+        _ => Some(format!("{count} resources are held back.")),
+    }
+}
+
 /// The line for the objects that a plan knows only from Terraform's state.
 fn never_read_line(count: usize) -> String {
     let (noun, pronoun) = if count == 1 {

@@ -12,7 +12,7 @@ use serde_json::{Value as Json, json};
 use super::document::head;
 use super::markdown::{COMMENT_BYTES, code_span, full_markdown};
 use super::paint::{Color, Paint};
-use super::plan::{PlanFormat, plan_line};
+use super::plan::{PlanFormat, held_back_sentence, plan_line};
 use super::text::{counted, plain_line, some_of};
 
 /// How many names a line lists.
@@ -356,6 +356,7 @@ pub(crate) fn plan_document(plan: &RepositoryPlan, documents: Vec<Json>) -> Json
 pub(crate) struct MarkdownSection {
     name: String,
     is_destructive: bool,
+    has_provider_changes: bool,
     full: String,
     summary: String,
 }
@@ -363,7 +364,11 @@ pub(crate) struct MarkdownSection {
 impl MarkdownSection {
     /// `None` if the root has nothing to show.
     pub(crate) fn new(root: &RootReview, plan: &Plan, format: PlanFormat) -> Option<Self> {
-        if root.status == RootStatus::Unchanged && plan.document.warnings.is_empty() {
+        let has_provider_changes = !plan.provider_changes().is_empty();
+        if root.status == RootStatus::Unchanged
+            && plan.document.warnings.is_empty()
+            && !has_provider_changes
+        {
             return None;
         }
 
@@ -382,6 +387,7 @@ impl MarkdownSection {
         Some(Self {
             name: code_span(&root.name),
             is_destructive: root.summary.destroy > 0,
+            has_provider_changes,
             full: heading.clone() + &full_markdown(plan, format),
             summary: heading + &full_markdown(plan, summary),
         })
@@ -390,7 +396,7 @@ impl MarkdownSection {
 
 /// The plan of several roots as one comment on a pull request.
 pub(crate) fn markdown(plan: &RepositoryPlan, sections: &[MarkdownSection]) -> String {
-    let mut text = format!("## {}\n\n", plan_total(plan, Paint::plain()));
+    let mut text = format!("## {}\n\n", markdown_title(plan, sections));
     text.push_str(&markdown_table(plan));
 
     // The roots that destroy something get room first. Summaries come before any diff.
@@ -426,6 +432,24 @@ pub(crate) fn markdown(plan: &RepositoryPlan, sections: &[MarkdownSection]) -> S
         ));
     }
     text + &chosen.concat()
+}
+
+/// The heading of a comment: the total, and what a reviewer could not tell from it.
+fn markdown_title(plan: &RepositoryPlan, sections: &[MarkdownSection]) -> String {
+    let with_provider_changes = sections
+        .iter()
+        .filter(|section| section.has_provider_changes)
+        .count();
+    let mut statuses = plan.roots.iter().map(|root| root.status);
+    if with_provider_changes > 0 && statuses.all(|status| status == RootStatus::Unchanged) {
+        let roots = counted(with_provider_changes, "root");
+        return format!("No changes to resources, but providers have changed in {roots}.");
+    }
+
+    let held_back = plan.roots.iter().map(|root| root.held_back).sum();
+    let mut sentences = vec![plan_total(plan, Paint::plain())];
+    sentences.extend(held_back_sentence(held_back));
+    sentences.join(" ")
 }
 
 /// The table of roots. In a long one, the roots without changes are the first to be left out.

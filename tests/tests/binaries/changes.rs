@@ -19,6 +19,20 @@ fn a_deferred_resource_and_its_dependents_wait_for_the_next_round() {
             .says(&["Warning: late is deferred by its provider"]),
         "Held back: late, user.",
     );
+    sandbox.pravo("plan --out whole").exits(0);
+    sandbox.pravo("show whole --markdown").exits(0).prints(&[
+        "### Plan: 1 to add, 0 to change, 0 to destroy. 2 resources are held back.\n",
+        "\nHeld back: `late`, `user`\n",
+    ]);
+    sandbox.pravo("plan --target late --out part").exits(0);
+    sandbox
+        .pravo("show part --markdown")
+        .exits(0)
+        .prints(&["### 1 resource is held back.\n"]);
+    sandbox
+        .pravo("show part --html")
+        .exits(0)
+        .prints(&["1 resource is held back"]);
     sandbox
         .pravo("plan --target late --detailed-exitcode")
         .exits(2);

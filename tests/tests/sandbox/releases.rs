@@ -24,7 +24,30 @@ fn the_log_finds_the_applies_of_a_release_even_without_requests_or_changes() {
 
     assert_eq!(logged(&probe, "--provider test/probe@1.4.2"), ["2"]);
     assert_eq!(logged(&probe, "--provider test/probe"), ["3", "2", "1"]);
-    assert_eq!(logged(&probe, "--provider test/other"), [""; 0]);
+    for spelling in [
+        "probe@v1.4.2",
+        "v1.4.2",
+        "pravo.dev/providers/test/probe@1.4.2",
+        "registry.terraform.io/test/probe@1.4.2",
+        "terraform://registry.terraform.io/Test/probe@1.4.2",
+        "file:probe.wasm@1.4.2",
+    ] {
+        let found = logged(&probe, &format!("--provider {spelling}"));
+        assert_eq!(found, ["2"], "{spelling}");
+    }
+    for absent in ["test/other", "other/probe", "robe", "test/probe@1.4.3"] {
+        assert_eq!(logged(&probe, &format!("--provider {absent}")), [""; 0]);
+        for format in ["", " --json"] {
+            probe
+                .run(&format!("state log --provider {absent}{format}"))
+                .exits(0)
+                .says(&[
+                    &format!("no provider matches {absent} in 3 transactions"),
+                    "Providers that ran: test/probe@1.4.1, test/probe@1.4.2, test/probe@1.5.0",
+                    "Transactions with no record of their providers: 0",
+                ]);
+        }
+    }
     probe
         .run("state log --provider test/probe@1.4")
         .says(&["write a whole version"]);
@@ -79,7 +102,12 @@ fn a_comment_shows_a_new_release_although_the_plan_is_empty() {
     probe.release("1.0.0", r#"{"clock": true}"#);
     probe.run(INIT).exits(0);
     probe.run(APPLY).exits(0);
-    assert!(!comment(&[]).stdout.contains("test/probe"));
+    let unchanged = comment(&[]).prints(&["### No changes.\n"]);
+    assert!(!unchanged.stdout.contains("test/probe"));
+    probe.run("plan --target a --out part.plan").exits(0);
+    probe
+        .run("show part.plan --markdown")
+        .prints(&["### No changes in the part that was planned.\n"]);
     let target = Sandbox::new();
     target.write("pravo.lock", probe.read("pravo.lock").unwrap());
     let approvals = target.path().join("pravo.lock");
@@ -90,10 +118,32 @@ fn a_comment_shows_a_new_release_although_the_plan_is_empty() {
     probe.run("init --upgrade").exits(0);
     comment(&[]).prints(&[
         "`test/probe 1.0.0 → 1.1.0`",
+        "### No changes to resources, but providers have changed.\n",
+        "`test/probe has these permissions in all (without PRAVO_APPROVALS,",
         "`test/probe may read the clock`",
     ]);
-    let compared = comment(&pull_request).prints(&["`test/probe 1.0.0 → 1.1.0`"]);
+    probe.run("plan ./... --out all.plan").exits(0);
+    probe.run("show all.plan --markdown").exits(0).prints(&[
+        "## No changes to resources, but providers have changed in 1 root.\n",
+        "`test/probe 1.0.0 → 1.1.0`",
+    ]);
+    let compared = comment(&pull_request).prints(&[
+        "`test/probe 1.0.0 → 1.1.0`",
+        "`test/probe has no new permissions`",
+    ]);
     assert!(!compared.stdout.contains("clock"));
+
+    // A pull request may add a bundled provider, all of whose permissions are then new.
+    let local = r#"package demo
+        import "pravo.dev/providers/hashicorp/local"
+        $local: local.#Provider"#;
+    probe.write("local.cue", local);
+    probe.run("init").exits(0);
+    comment(&pull_request).prints(&[
+        "`hashicorp/local has these new permissions:`\n- `hashicorp/local may read the root",
+        "cannot write pravo's own files",
+    ]);
+    probe.write("local.cue", "package demo");
 
     // Other code under the same version is a change too.
     probe.release("1.0.0", "{}");

@@ -18,7 +18,7 @@ use super::line::{Line, Sign};
 use super::markup::escape;
 use super::outline;
 use super::paint::{Color, Paint};
-use super::plan::{PARTIAL, PlanFormat, plan_line, totals};
+use super::plan::{PARTIAL, PlanFormat, held_back_sentence, plan_line, totals};
 use super::published::ValueChanges;
 use super::text::plain_line;
 
@@ -37,13 +37,16 @@ pub(crate) fn page(plan: &Plan, format: PlanFormat) -> String {
     let (destructive, rest) = entries.split_at(entries.partition_point(PlanEntry::is_destructive));
     let (others, drift) = rest.split_at(rest.partition_point(|entry| entry.verb != DRIFT));
 
-    let title = if plan.is_empty() && plan.document.held_back.is_empty() {
-        "No changes.".to_owned()
-    } else {
-        plan_line(plan.document.summary, Paint::plain())
+    let counts_line = plan_line(plan.document.summary, Paint::plain());
+    let title = match held_back_sentence(plan.document.held_back.len()) {
+        Some(held_back) if plan.is_empty() => held_back,
+        Some(held_back) => format!("{counts_line} {held_back}"),
+        None if !plan.is_empty() => counts_line.clone(),
+        None if plan.is_partial() => "No changes in the part that was planned.".to_owned(),
+        None => "No changes.".to_owned(),
     };
     let totals = totals(&plan.document, values, PlanFormat::default());
-    let totals = totals.iter().filter(|line| **line != title);
+    let totals = totals.iter().filter(|line| **line != counts_line);
     format!(
         include_str!("page.html"),
         title = escape(title.trim_end_matches('.')),

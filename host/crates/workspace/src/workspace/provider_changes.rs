@@ -11,7 +11,7 @@ use pravo_model::state::{StateView, TransactionId};
 use pravo_registry::{Entry, LockFile, Origin};
 
 use super::activity::{Identity, stored};
-use crate::base::permissions::{self, LineStatus};
+use crate::base::permissions::{self, LineStatus, PermissionLine};
 use crate::{Error, Workspace};
 
 /// How many of the latest transactions are searched for a provider's earlier release.
@@ -81,6 +81,7 @@ impl ComparedRelease {
 
 impl Workspace {
     /// A line for each provider whose release has changed, and for each permission that may be new.
+    /// A line before each provider's permissions says whether they are all, or only the new ones.
     pub(crate) fn provider_changes(&self, view: &dyn StateView) -> Result<Vec<String>, Error> {
         let lock = self.loader.read_lock()?.unwrap_or_default();
         let target = self.loader.guard().map(|guard| guard.lock_of_target());
@@ -93,6 +94,7 @@ impl Workspace {
         // provider's release out of a comment.
         let mut release_lines = Vec::new();
         let mut permission_lines = Vec::new();
+        let mut limit_lines = Vec::new();
         for entry in lock.entries() {
             let change = match &target {
                 Some(target) => match target.entry(entry.package()) {
@@ -111,15 +113,34 @@ impl Workspace {
             }
             let name = entry.package().short();
             let no_lock = LockFile::default();
-            let new_permissions =
-                permissions::of_entry(entry, target.as_ref().unwrap_or(&no_lock), &lock)
-                    .into_iter()
-                    .filter(|line| line.status == LineStatus::New)
-                    .map(|line| format!("{name} {}", line.text));
-            permission_lines.extend(new_permissions);
+            let lines = permissions::of_entry(entry, target.as_ref().unwrap_or(&no_lock), &lock);
+            let listed = lines_with_status(&name, &lines, LineStatus::New);
+            if change.is_none() && listed.is_empty() {
+                continue;
+            }
             release_lines.extend(change.map(|change| format!("{name} {change}")));
+
+            let heading = match (target.is_some(), listed.is_empty()) {
+                (true, true) => "has no new permissions",
+                (true, false) => "has these new permissions:",
+                (false, true) => "has no permissions",
+                (false, false) => {
+                    "has these permissions in all (without PRAVO_APPROVALS, pravo cannot tell \
+                     whether any are new):"
+                }
+            };
+            permission_lines.push(format!("{name} {heading}"));
+
+            let limits = lines_with_status(&name, &lines, LineStatus::Remark);
+            if !listed.is_empty() && !limits.is_empty() {
+                limit_lines.push(format!(
+                    "{name} has these limits on its permissions, old or new:"
+                ));
+                limit_lines.extend(limits);
+            }
+            permission_lines.extend(listed);
         }
-        Ok([release_lines, permission_lines].concat())
+        Ok([release_lines, permission_lines, limit_lines].concat())
     }
 }
 
@@ -144,4 +165,12 @@ fn last_releases(
         }
     }
     Ok(releases)
+}
+
+/// The lines that have this status, each after the name of their provider.
+fn lines_with_status(name: &str, lines: &[PermissionLine], status: LineStatus) -> Vec<String> {
+    let selected = lines.iter().filter(|line| line.status == status);
+    selected
+        .map(|line| format!("{name} {}", line.text))
+        .collect()
 }
