@@ -129,6 +129,22 @@ impl Terminal {
         }
     }
 
+    /// A terminal for the same streams, whose advice does not repeat `--stage`.
+    pub(crate) fn for_root_without_stage(&self) -> Self {
+        Self {
+            out: self.out,
+            err: self.err,
+            wording: Wording {
+                stage: None,
+                ..self.wording
+            },
+            refusals: self.refusals.clone(),
+            print_read: self.print_read,
+            forbids_input: self.forbids_input,
+            ..Self::new(true)
+        }
+    }
+
     pub(crate) fn without_input(self, forbids_input: bool) -> Self {
         Self {
             forbids_input,

@@ -112,9 +112,10 @@ async fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
                 .map(|transaction| transaction.id),
         ));
 
-        // In Terraform mode, this command is one step of `-refresh-only`.
+        // In Terraform mode, this command is one step of `-refresh-only`. A pattern gets its advice
+        // once, after all roots.
         let is_terraform_mode = terminal.wording.addresses.is_some();
-        if !report.drift.is_empty() && !is_terraform_mode {
+        if !report.drift.is_empty() && !is_terraform_mode && !arguments.roots.is_given() {
             terminal.note(&next_steps(context, arguments));
         }
     }
@@ -126,19 +127,25 @@ async fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
 }
 
 /// Says how to repair or to accept the drift that was found.
-fn next_steps(context: &CommandContext, arguments: &Drift) -> String {
-    let stage = context
+pub(super) fn next_steps(context: &CommandContext, arguments: &Drift) -> String {
+    let mut selection = context
         .base
         .requested_stage()
         .map(|name| format!(" --stage {name}"))
         .unwrap_or_default();
+    if arguments.roots.is_given() {
+        selection.push_str(&format!(" {}", arguments.roots.arguments()));
+    }
+
     let mut text = if arguments.accept {
-        format!("\nTo see whether your code would change the objects back, run: pravo plan{stage}")
+        format!(
+            "\nTo see whether your code would change the objects back, run: pravo plan{selection}"
+        )
     } else {
         format!(
             "\nTo change the objects back to what your code says, run: pravo apply \
-             -refresh=all{stage}\n\
-             To keep the changes, make your code match them, and run: pravo drift --accept{stage}"
+             -refresh=all{selection}\n\
+             To keep the changes, make your code match them, and run: pravo drift --accept{selection}"
         )
     };
 

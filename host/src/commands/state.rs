@@ -23,6 +23,7 @@ use serde_json::{Value as Json, json};
 
 use super::graph::GraphForm;
 use super::graph::{DependencyGraph, text};
+use super::repository::{self, RootSelection};
 use super::show::record_text;
 use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
@@ -158,8 +159,13 @@ enum Command {
         show_sensitive: bool,
     },
     /// Create an empty state, even if pravo has found signs that this root already has one
-    #[command(after_help = "Example:\n  pravo state create")]
-    Create,
+    ///
+    /// With a pattern, only the roots without such signs get a state, and only if they need one.
+    #[command(after_help = "Examples:\n  pravo state create\n  pravo state create ./...")]
+    Create {
+        #[command(flatten)]
+        roots: RootSelection,
+    },
     /// Import the objects in a Terraform state, from its backend or from a file
     #[command(after_help = "Examples:\n  pravo state import-tfstate\n  pravo state \
                             import-tfstate terraform.tfstate")]
@@ -288,10 +294,18 @@ pub(super) async fn run(
         evaluation,
     }: State,
 ) -> Outcome {
+    match &command {
+        Command::Create { roots } if roots.is_given() => {
+            return repository::create_states(context, roots, &evaluation);
+        }
+        Command::ImportTfstate(arguments) => arguments.refuse_pattern()?,
+        _ => {}
+    }
+
     let mut loader = context.loader(&evaluation);
     if matches!(
         command,
-        Command::Create | Command::ImportTfstate(_) | Command::Restore { .. }
+        Command::Create { .. } | Command::ImportTfstate(_) | Command::Restore { .. }
     ) {
         loader = loader.allowing_new_workspace();
     }
@@ -370,7 +384,7 @@ pub(super) async fn run(
             to,
             show_sensitive,
         } => history::diff(context, &*state.history()?, from, to, show_sensitive),
-        Command::Create => create(context, loader).await,
+        Command::Create { .. } => create(context, loader).await,
         Command::ImportTfstate(arguments) => import_tfstate::run(context, loader, &arguments).await,
         Command::ExportTfstate(arguments) => export_tfstate::run(context, loader, &arguments).await,
         Command::SyncTfstate { off: false } => backend::sync(context, loader),

@@ -69,6 +69,14 @@ impl TableRow {
         let name = &root.name;
         let others = some_of(&root.waits_for, MOST_NAMED);
         match root.status {
+            _ if !root.held_back_for.is_empty() => {
+                let row = Self::problem(name, &held_back(&root.held_back_for));
+                if root.status == RootStatus::Changes {
+                    row.with_counts(root.summary)
+                } else {
+                    row
+                }
+            }
             RootStatus::Unchanged => Self::remark(name, "no changes"),
             RootStatus::Changes => {
                 Self::remark(name, &other_changes(root)).with_counts(root.summary)
@@ -90,6 +98,7 @@ impl TableRow {
             RootOutcome::NotApproved => {
                 Self::problem(name, "not applied, because its changes were not reviewed")
             }
+            RootOutcome::HeldBack => Self::problem(name, &held_back(&root.waits_for)),
             RootOutcome::Skipped => Self::problem(name, &skipped(&root.waits_for)),
         }
     }
@@ -117,6 +126,13 @@ fn other_changes(root: &RootReview) -> String {
         remarks.push(format!("{} held back", root.held_back));
     }
     remarks.join(", ")
+}
+
+fn held_back(unplanned: &[String]) -> String {
+    format!(
+        "held back, because new outputs could break {}",
+        some_of(unplanned, MOST_NAMED)
+    )
 }
 
 fn skipped(waits_for: &[String]) -> String {
@@ -273,6 +289,7 @@ pub(crate) fn results_text(
         (RootOutcome::Unchanged, "unchanged"),
         (RootOutcome::Failed, "failed"),
         (RootOutcome::NotApproved, "not applied"),
+        (RootOutcome::HeldBack, "held back"),
         (RootOutcome::Skipped, "skipped"),
     ];
     let counts = listed_counts(&counts.map(|(outcome, word)| (count(outcome), word)));
@@ -282,10 +299,21 @@ pub(crate) fn results_text(
         let head = format!("{word} complete!");
         format!("{} Roots: {counts}.", paint.paint(Color::Green, &head))
     } else {
-        let advice = if is_saved && count(RootOutcome::NotApproved) > 0 {
-            "To finish, create a new plan."
+        let unplanned: Vec<String> = results
+            .iter()
+            .filter(|root| root.has_plan_errors)
+            .map(|root| plain_line(&root.name))
+            .collect();
+        let advice = if !unplanned.is_empty() {
+            let names = some_of(&unplanned, MOST_NAMED);
+            format!(
+                "To finish, fix the errors in {names} and run the same command again, or leave \
+                 {names} out of the pattern."
+            )
+        } else if is_saved && count(RootOutcome::NotApproved) > 0 {
+            "To finish, create a new plan.".to_owned()
         } else {
-            "To finish, run the same command again."
+            "To finish, run the same command again.".to_owned()
         };
         let head = format!("{word} incomplete!");
         format!(
@@ -310,7 +338,7 @@ pub(crate) fn results_json(results: Option<&[RootResult]>) -> Json {
             RootOutcome::Unchanged => "unchanged",
             RootOutcome::Failed => "failed",
             RootOutcome::NotApproved => "not_approved",
-            RootOutcome::Skipped => "skipped",
+            RootOutcome::HeldBack | RootOutcome::Skipped => "skipped",
         };
         json!({
             "root": root.name,
@@ -341,6 +369,7 @@ pub(crate) fn plan_document(plan: &RepositoryPlan, documents: Vec<Json>) -> Json
             "reads": root.publishers,
             "known_after_apply": root.known_after_apply,
             "waits_for": root.waits_for,
+            "held_back_for": root.held_back_for,
             "plan": plan,
             "diagnostics": diagnostics,
         })

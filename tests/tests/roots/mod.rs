@@ -1,6 +1,8 @@
 //! Commands that run in several roots, as with `./...`.
 
+mod advice;
 mod applying;
+mod backends;
 mod oracle;
 mod planning;
 mod saved;

@@ -71,6 +71,13 @@ pub struct Init {
     pub(super) roots: super::repository::RootSelection,
 }
 
+impl Init {
+    /// Whether the command may use a backend and a workspace.
+    pub(super) fn uses_state(&self) -> bool {
+        !self.without_state && !self.for_validation
+    }
+}
+
 /// Resolves and installs the providers and modules, asks for any approvals that they need, and
 /// writes the lock file. With `--check`, fails instead if the lock file would have to change.
 ///
@@ -82,7 +89,7 @@ pub struct Init {
 pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
     let terminal = &context.terminal;
     let mut loader = context.loader(&arguments.evaluation);
-    if arguments.without_state || arguments.for_validation {
+    if !arguments.uses_state() {
         loader = loader.without_state();
     }
     let loader = &loader;

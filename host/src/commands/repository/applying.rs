@@ -126,6 +126,7 @@ impl RepositoryApply<'_> {
         let base = base_loader(self.context, request.planning);
         plan.set_policies(policies(self.context, request.planning));
         let repository = Repository::of_saved_plan(&base, &plan, request.selection.parallelism())?;
+        self.console.set_roots(&repository);
         Ok(repository.apply(&plan, self)?)
     }
 
@@ -139,6 +140,8 @@ impl RepositoryApply<'_> {
         let repository = request.selection.find(context, &base, task)?;
 
         let review = Review::new(&context.terminal, self.format, request.is_json);
+        review.set_roots(&repository);
+        self.console.set_roots(&repository);
         let plan = repository.plan(&options, PlanKeeping::Apply, &review)?;
         review.print_plans(&plan);
         let must_ask = plan.may_change_something() && !request.auto_approve;
@@ -156,7 +159,11 @@ impl RepositoryApply<'_> {
     /// Lists the deletions and replacements again, because they may be far above the question.
     fn repeat_deletions(&self, plan: &RepositoryPlan, base: &Loader) -> Result<(), Failure> {
         let mut plans = BTreeMap::new();
-        for root in plan.roots.iter().filter(|root| root.summary.destroy > 0) {
+        for root in plan
+            .roots
+            .iter()
+            .filter(|root| root.summary.destroy > 0 && root.held_back_for.is_empty())
+        {
             if let Some(destructive) = plan.plan_of(root, base)? {
                 plans.insert(root.name.as_str(), destructive);
             }
@@ -258,7 +265,7 @@ impl ApplyObserver for RepositoryApply<'_> {
             if self.context.interrupt.level() > 0 {
                 return false;
             }
-            self.show(&self.context.terminal, root, reason, plan);
+            self.show(&self.console.direct_terminal_of(root), root, reason, plan);
             if self.request.auto_approve {
                 return true;
             }

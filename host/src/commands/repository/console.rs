@@ -3,8 +3,10 @@
 //! Progress appears at once, with the root's name before each line. A plan is recorded, and printed
 //! in one piece when all roots are done. While one root asks a question, the others are silent.
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use pravo_workspace::repository::Repository;
 use serde_json::Value as Json;
 
 use crate::render::roots::{line_prefix, title};
@@ -24,6 +26,8 @@ pub(super) struct Console {
     /// During a question, what the other roots have printed.
     held: Mutex<Option<Vec<Printed>>>,
     questions: tokio::sync::Mutex<()>,
+    /// The roots whose advice must not repeat the command's `--stage`.
+    roots_without_stage: Mutex<BTreeSet<String>>,
 }
 
 impl Console {
@@ -32,15 +36,34 @@ impl Console {
             terminal,
             held: Mutex::default(),
             questions: tokio::sync::Mutex::default(),
+            roots_without_stage: Mutex::default(),
         })
+    }
+
+    /// Notes which of the roots have the command's stage.
+    pub(super) fn set_roots(&self, repository: &Repository) {
+        *locked(&self.roots_without_stage) = repository.roots_without_stage();
+    }
+
+    /// A terminal for a root that has the streams to itself.
+    pub(super) fn direct_terminal_of(&self, root: &str) -> Arc<Terminal> {
+        if self.terminal.wording.stage.is_some() && locked(&self.roots_without_stage).contains(root)
+        {
+            Arc::new(self.terminal.for_root_without_stage())
+        } else {
+            self.terminal.clone()
+        }
     }
 
     /// A terminal for the progress of a root, which adds its name to each line.
     pub(super) fn terminal_of(self: &Arc<Self>, root: &str) -> Arc<Terminal> {
-        Arc::new(self.terminal.redirected(Arc::new(NamedOutput {
-            console: Arc::clone(self),
-            root: root.to_owned(),
-        })))
+        Arc::new(
+            self.direct_terminal_of(root)
+                .redirected(Arc::new(NamedOutput {
+                    console: Arc::clone(self),
+                    root: root.to_owned(),
+                })),
+        )
     }
 
     /// Runs `dialogue`, which writes to the terminal itself, while no root prints anything.

@@ -1,4 +1,5 @@
-//! `init`, `plan`, `apply`, `drift` and `destroy` in several roots, and `show` for their plan.
+//! `init`, `plan`, `apply`, `drift`, `destroy` and `state create` in several roots, and `show` for
+//! their plan.
 //!
 //! `pravo_workspace::repository` decides what runs when. This module only prints and asks.
 
@@ -10,7 +11,9 @@ use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
-use pravo_workspace::repository::{Repository, RepositoryPlan, RepositoryTask};
+use pravo_workspace::repository::{
+    FirstState, Repository, RepositoryPlan, RepositoryTask, pattern_arguments,
+};
 use pravo_workspace::{Loader, PlanOptions};
 use serde_json::{Value as Json, json};
 
@@ -21,6 +24,7 @@ use super::init::{self, Init};
 use super::planning::Planning;
 use crate::cli::Command;
 use crate::context::{CommandContext, Startup};
+use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::render::document::{Phase, head, write_diagnostics};
 use crate::render::roots::{self, TableRow};
@@ -41,8 +45,13 @@ pub(crate) struct RootSelection {
 }
 
 impl RootSelection {
-    fn is_given(&self) -> bool {
+    pub(super) fn is_given(&self) -> bool {
         !self.patterns.is_empty()
+    }
+
+    /// The arguments that select the same roots in an advised command.
+    pub(super) fn arguments(&self) -> String {
+        pattern_arguments(&self.patterns)
     }
 
     fn parallelism(&self) -> usize {
@@ -190,11 +199,18 @@ async fn initialise(context: &CommandContext, arguments: &Init) -> Outcome {
     let base = context.loader(&arguments.evaluation);
     let repository = selection.find(context, &base, RepositoryTask::Init)?;
 
+    let console = Console::new(terminal.clone());
+    console.set_roots(&repository);
+
     let mut rows = Vec::new();
     for (name, loader) in repository.loaders() {
+        let terminal = console.direct_terminal_of(name);
         terminal.line(&roots::title(name, terminal.out));
         let outcome = match loader {
-            Ok(loader) => init::run(&context.for_root(loader, terminal.clone()), arguments).await,
+            Ok(loader) => {
+                let loader = loader.with_reporter(terminal.clone());
+                initialise_root(&context.for_root(loader, terminal.clone()), arguments).await
+            }
             Err(error) => Err(error.into()),
         };
         if let Err(failure) = &outcome {
@@ -217,6 +233,57 @@ async fn initialise(context: &CommandContext, arguments: &Init) -> Outcome {
     Ok(Done::Success)
 }
 
+/// Runs `init` in one root. A synced project also gets the backend that Terraform mode would select.
+async fn initialise_root(context: &CommandContext, arguments: &Init) -> Outcome {
+    let done = init::run(context, arguments).await?;
+    if done == Done::Success && arguments.uses_state() {
+        context.base.init_synced_backend().await?;
+    }
+    Ok(done)
+}
+
+/// Creates the first state of each new root that cannot be planned without one.
+pub(super) fn create_states(
+    context: &CommandContext,
+    selection: &RootSelection,
+    evaluation: &Evaluation,
+) -> Outcome {
+    let terminal = &context.terminal;
+    let base = context.loader(evaluation);
+    let repository = selection.find(context, &base, RepositoryTask::Change)?;
+    let console = Console::new(terminal.clone());
+    console.set_roots(&repository);
+
+    let results = repository.run_unordered(async |name, loader| match loader {
+        Ok(loader) => {
+            let loader = loader.with_reporter(console.terminal_of(name));
+            loader.create_first_state().await
+        }
+        Err(error) => Err(error),
+    })?;
+
+    let mut rows = Vec::new();
+    for (name, result) in results {
+        rows.push(match result {
+            Some(Ok(FirstState::Created)) => TableRow::remark(name, "created an empty state"),
+            Some(Ok(FirstState::Exists)) => TableRow::remark(name, "already has a state"),
+            Some(Ok(FirstState::NotNeeded)) => TableRow::remark(name, "needs no empty state"),
+            Some(Err(error)) => {
+                let terminal = console.terminal_of(name);
+                terminal.report(&error.diagnostics, &error.sources);
+                TableRow::problem(name, "failed")
+            }
+            None => TableRow::problem(name, "skipped"),
+        });
+    }
+    terminal.print(&roots::table(&rows, terminal.out));
+    Ok(if rows.iter().any(TableRow::is_problem) {
+        Done::Failed
+    } else {
+        Done::Success
+    })
+}
+
 /// Checks all roots for drift. A root needs only the stored outputs of others, so none waits.
 fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
     let terminal = &context.terminal;
@@ -225,9 +292,10 @@ fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
         .roots
         .find(context, &base, RepositoryTask::Change)?;
     let console = Console::new(terminal.clone());
+    console.set_roots(&repository);
 
     let results = repository.run_unordered(async |name, loader| {
-        let (recorder, output) = RecordedOutput::new(terminal);
+        let (recorder, output) = RecordedOutput::new(&console.direct_terminal_of(name));
         let outcome = match loader {
             Ok(loader) => {
                 let loader = loader.with_reporter(console.terminal_of(name));
@@ -246,6 +314,9 @@ fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
             output,
         }
     })?;
+
+    let mut finished = results.iter().filter_map(|(_, result)| result.as_ref());
+    let has_drift = finished.any(|result| result.done == Done::Difference);
 
     let mut done = Done::Success;
     let mut rows = Vec::new();
@@ -282,6 +353,9 @@ fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
         terminal.json(&document);
     } else {
         terminal.print(&roots::table(&rows, terminal.out));
+        if has_drift {
+            terminal.note(&drift::next_steps(context, arguments));
+        }
     }
     Ok(done)
 }

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use pravo_diag::{Diagnostic, Severity};
 use pravo_workspace::repository::{
-    PlanKeeping, PlanObserver, RepositoryPlan, RepositoryTask, RootReview, RootStatus,
+    PlanKeeping, PlanObserver, Repository, RepositoryPlan, RepositoryTask, RootReview, RootStatus,
 };
 use pravo_workspace::{CheckedPlan, Error, Loader, check_plan_destination};
 
@@ -43,6 +43,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
     let show_sensitive = arguments.planning.show_sensitive;
     let format = arguments.detail.format(&context.terminal, show_sensitive);
     let review = Review::new(&context.terminal, format, arguments.json);
+    review.set_roots(&repository);
     let plan = repository.plan(&options, keeping, &review)?;
     review.print_plans(&plan);
     review.print_table(&plan);
@@ -129,6 +130,10 @@ impl Review {
         }
     }
 
+    pub(super) fn set_roots(&self, repository: &Repository) {
+        self.console.set_roots(repository);
+    }
+
     /// Prints the plan of each root that has something to say, or the whole review as JSON.
     pub(super) fn print_plans(&self, plan: &RepositoryPlan) {
         let mut outputs = locked(&self.outputs);
@@ -199,7 +204,8 @@ impl PlanObserver for Review {
     }
 
     fn planned(&self, root: &RootReview, plan: Result<&CheckedPlan, &Error>) {
-        let (recorder, output) = RecordedOutput::new(&self.terminal);
+        let terminal = self.console.direct_terminal_of(&root.name);
+        let (recorder, output) = RecordedOutput::new(&terminal);
         match plan {
             Ok(checked) => self.record_plan(&recorder, root, checked),
             Err(error) => self.record_error(&recorder, root, error),

@@ -7,6 +7,7 @@ use pravo_diag::{Diagnostic, SourceMap};
 use pravo_engine::Refresh;
 use pravo_model::plan::{Action, PlanDocument};
 use pravo_workspace::migration::Imported;
+use pravo_workspace::repository::is_pattern;
 use pravo_workspace::tfstate::{Fetched, MAX_BYTES, Tfstate};
 use pravo_workspace::{Loader, PlanOptions, Workspace};
 
@@ -25,6 +26,20 @@ pub(super) struct Arguments {
     /// Do not plan a Terraform project after the import
     #[arg(long)]
     no_plan: bool,
+}
+
+impl Arguments {
+    /// Fails if a pattern of roots stands in the place of the file.
+    pub(super) fn refuse_pattern(&self) -> Result<(), Failure> {
+        let file = self.file.as_deref().and_then(Path::to_str);
+        if !file.is_some_and(is_pattern) {
+            return Ok(());
+        }
+        let error = Diagnostic::error("arguments", "state import-tfstate takes one root at a time");
+        Err(Failure::of(error.with_help(
+            "run pravo -C DIR state import-tfstate for each root",
+        )))
+    }
 }
 
 /// Imports a Terraform state from a file or from its backend. Unless `--no-plan` is given, then

@@ -90,6 +90,8 @@ pub struct Loader {
     pub(crate) is_opentofu: bool,
     /// The other roots of a command that runs in several roots.
     pub(crate) publishers: Option<Arc<dyn Publishers>>,
+    /// How a command that runs in several roots has selected this one.
+    pub(crate) selected_as: Option<publishers::SelectedRoot>,
 }
 
 impl Loader {
@@ -160,6 +162,7 @@ impl Loader {
             terraform_addresses: None,
             is_opentofu: false,
             publishers: None,
+            selected_as: None,
         })
     }
 
@@ -467,14 +470,20 @@ impl Loader {
         root: &mut Root,
         ephemeral: &[String],
     ) -> Result<ProjectVariables, Error> {
-        variables::set(
+        let mut variables = variables::set(
             &self.parameters,
             &self.environment,
             self.source(),
             || self.scope(),
             root,
             ephemeral,
-        )
+        )?;
+
+        // All roots share the files of `-var-file`, so the command checks their names only once.
+        if self.selected_as.is_some() {
+            variables.drop_warnings_about_named_files(root);
+        }
+        Ok(variables)
     }
 
     /// Runs a check if the root is a pull request.

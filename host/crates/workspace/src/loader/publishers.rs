@@ -54,6 +54,19 @@ pub(crate) trait Publishers: Send + Sync {
     /// # Errors
     /// If the root that owns the state has not had its turn yet.
     fn outputs(&self, state: &StateIdentity) -> Result<Option<Arc<RootOutputs>>, Error>;
+
+    /// The name of a root that owns a state, although the command does not run in that root.
+    /// `own_state` is the place of that root's state in pravo.
+    fn left_out_owner(&self, state: &StateIdentity, own_state: &str) -> Option<String>;
+}
+
+/// What advice needs to know about a root that is one of several.
+#[derive(Clone)]
+pub(crate) struct SelectedRoot {
+    /// The path from the directory in which the command runs.
+    pub(crate) name: String,
+    /// The arguments that select the command's roots again, such as `./...`.
+    pub(crate) pattern: String,
 }
 
 impl StateIdentity {

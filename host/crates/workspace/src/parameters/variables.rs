@@ -8,16 +8,17 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, FileId};
 use pravo_files::{Environment, Scope};
 use pravo_specification::Root;
 use pravo_terraform::config::{Module, Variable};
 use pravo_terraform::hcl::limits::SOURCE_BYTES;
+use pravo_terraform::hcl::syntax;
 use pravo_terraform::hcl::value::{Marks, Name, Value};
 use pravo_terraform::tree::VariableSources;
 use pravo_terraform::variables::{Source, Variables};
 
-use super::saved::SavedVariables;
+use super::saved::{SavedVariables, SourceKind};
 use crate::{Error, Parameters};
 
 /// A `-var` or `-var-file` option.
@@ -69,6 +70,21 @@ impl VariableFile {
             .clone()?;
         Ok(file(&self.path, text))
     }
+
+    /// The names that the file sets. `None` if it cannot be read or parsed.
+    pub(crate) fn names(&self, environment: &Environment) -> Option<Vec<String>> {
+        let Source::File { text, is_json, .. } = self.source(environment).ok()? else {
+            return None;
+        };
+        let body = if is_json {
+            syntax::parse_json(FileId(0), &text)
+        } else {
+            syntax::parse(FileId(0), &text)
+        };
+        let attributes = body.and_then(|body| body.attributes()).ok()?;
+        let names = attributes.iter().map(|one| one.name.text.to_string());
+        Some(names.collect())
+    }
 }
 
 /// Where a source comes from, which decides how a saved plan repeats it.
@@ -92,6 +108,21 @@ pub(crate) struct ProjectVariables {
     pub(crate) missing: Vec<Arc<Variable>>,
     /// The given values and the defaults, except for ephemeral variables and those that CUE sets.
     pub(crate) values: BTreeMap<Name, Value>,
+}
+
+impl ProjectVariables {
+    /// Drops the warnings about names in a `-var-file` that `root` does not declare.
+    pub(crate) fn drop_warnings_about_named_files(&mut self, root: &Root) {
+        let saved = &self.saved.sources;
+        self.warnings.retain(|warning| {
+            let label = warning.labels.first();
+            let Some(file) = label.and_then(|label| root.sources().get(label.span.file)) else {
+                return true;
+            };
+            let named = SourceKind::NamedFile(file.path().display().to_string());
+            !saved.iter().any(|source| source.kind == named)
+        });
+    }
 }
 
 /// Reads the variables from all sources, and sets them in the project of the root in `directory`.

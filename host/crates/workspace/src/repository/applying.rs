@@ -38,10 +38,12 @@ pub enum Unreviewed {
 pub struct RootResult {
     pub name: String,
     pub outcome: RootOutcome,
-    /// The roots because of which it was skipped. It is empty after an interrupt.
+    /// The roots because of which it was skipped or held back. It is empty after an interrupt.
     pub waits_for: Vec<String>,
     /// What has been done, even if the root has failed.
     pub summary: Summary,
+    /// Whether its plan for the review has failed, so that repeating the command cannot help.
+    pub has_plan_errors: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,6 +53,8 @@ pub enum RootOutcome {
     Failed,
     /// Its changes were not part of the review, and were not approved afterwards.
     NotApproved,
+    /// Its changes could break a root that cannot be planned.
+    HeldBack,
     Skipped,
 }
 
@@ -61,12 +65,20 @@ impl RootOutcome {
 }
 
 impl RootResult {
+    fn held_back(review: &RootReview) -> Self {
+        Self {
+            waits_for: review.held_back_for.clone(),
+            ..Self::new(review, RootOutcome::HeldBack)
+        }
+    }
+
     fn new(review: &RootReview, outcome: RootOutcome) -> Self {
         Self {
             name: review.name.clone(),
             outcome,
             waits_for: Vec::new(),
             summary: Summary::default(),
+            has_plan_errors: review.status == RootStatus::Failed,
         }
     }
 }
@@ -156,7 +168,11 @@ impl Repository {
                 skipped.waits_for = self.names(prerequisites);
             }
             let result = results.get_mut(index).and_then(Option::take);
-            result.unwrap_or(skipped)
+            result.unwrap_or_else(|| match review.status {
+                RootStatus::Failed => RootResult::new(review, RootOutcome::Failed),
+                _ if !review.held_back_for.is_empty() => RootResult::held_back(review),
+                _ => skipped,
+            })
         };
         plan.roots.iter().map(result_of).collect()
     }
@@ -175,6 +191,7 @@ impl RootApply<'_> {
     fn run(&self, has_new_inputs: bool) -> Option<RootResult> {
         let review = self.review;
         match review.status {
+            _ if !review.held_back_for.is_empty() => return Some(RootResult::held_back(review)),
             RootStatus::Unchanged if !has_new_inputs && !review.records_something => {
                 return Some(self.result(RootOutcome::Unchanged));
             }

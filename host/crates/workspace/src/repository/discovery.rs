@@ -27,6 +27,19 @@ pub fn is_pattern(argument: &str) -> bool {
     argument.rsplit('/').next() == Some(WILDCARD)
 }
 
+/// The arguments that select the roots of `patterns` in an advised command.
+pub fn pattern_arguments(patterns: &[String]) -> String {
+    let argument = |pattern: &String| {
+        if is_pattern(pattern) {
+            pattern.clone()
+        } else {
+            format!("--roots {pattern}")
+        }
+    };
+    let arguments: Vec<String> = patterns.iter().map(argument).collect();
+    arguments.join(" ")
+}
+
 /// Whether a package has `$settings`, or has both regular fields and providers or Terraform code.
 pub fn looks_like_root(root: &Root) -> bool {
     let fields = root.field_names();
@@ -81,7 +94,7 @@ pub(super) fn find(
     Ok(found)
 }
 
-fn root_at(base: &Loader, directory: &Path) -> Result<RepositoryRoot, Error> {
+pub(super) fn root_at(base: &Loader, directory: &Path) -> Result<RepositoryRoot, Error> {
     let relative = directory
         .strip_prefix(base.directory())
         .unwrap_or(directory);
@@ -138,7 +151,7 @@ fn roots_below(
 }
 
 /// The directories in and below `top` that have code. Links are not followed.
-fn directories_with_code(top: &Path) -> Result<Vec<PathBuf>, Error> {
+pub(super) fn directories_with_code(top: &Path) -> Result<Vec<PathBuf>, Error> {
     let mut found = Vec::new();
     let mut open = vec![top.to_owned()];
     let mut visited = 0;

@@ -44,7 +44,7 @@ impl Inspection {
 pub(super) fn inspect(loader: &Loader, task: RepositoryTask) -> Inspection {
     inspect_valid_root(loader, task).unwrap_or_else(|problem| {
         // The root's dependents have to wait for it, so its states are still needed.
-        let owns = states_of_invalid_root(loader);
+        let owns = owned_states(loader);
         Inspection {
             is_unidentified: owns.is_err(),
             owns: owns.unwrap_or_default(),
@@ -90,7 +90,8 @@ fn inspect_valid_root(loader: &Loader, task: RepositoryTask) -> Result<Inspectio
     })
 }
 
-fn states_of_invalid_root(loader: &Loader) -> Result<Vec<StateIdentity>, Error> {
+/// The states that a root owns, which can be told without loading the root.
+pub(super) fn owned_states(loader: &Loader) -> Result<Vec<StateIdentity>, Error> {
     loader.guarded(Guard::enter)?;
     let settings = loader.state_settings()?.settings;
     let mut owns = vec![StateIdentity::of_store(loader, &settings)?];

@@ -12,11 +12,13 @@
 //! | Which root depends on which, and which outputs does a dependent get? | `links` |
 //! | When does a root get its turn? | `schedule` |
 //! | How are the roots planned for one review? | `planning` |
+//! | Which publishers must wait for a dependent that has errors? | `holding` |
 //! | What is checked before a root is applied? | `applying` |
 //! | How is the plan of all roots saved? | `saved` |
 
 mod applying;
 mod discovery;
+mod holding;
 mod inspection;
 mod links;
 mod planning;
@@ -24,17 +26,20 @@ mod saved;
 mod schedule;
 mod selection;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use pravo_diag::Diagnostic;
 
 pub use self::applying::{RootOutcome, RootResult, Unreviewed};
-pub use self::discovery::{is_pattern, looks_like_root};
+pub use self::discovery::{is_pattern, looks_like_root, pattern_arguments};
 use self::inspection::{Inspection, inspect};
 use self::links::RootLinks;
 pub use self::planning::{PlanKeeping, RepositoryPlan, RootReview, RootStatus};
 use self::schedule::{Direction, Turn, in_parallel, wait_for};
+use crate::loader::publishers::SelectedRoot;
+pub use crate::state_check::first_state::FirstState;
 use crate::{Applied, CheckedPlan, Error, Interrupt, Loader};
 
 /// The roots that a command runs in.
@@ -47,6 +52,8 @@ pub struct Repository {
     parallelism: usize,
     interrupt: Interrupt,
     left_out: Vec<String>,
+    /// The patterns of the command. A saved plan has none.
+    patterns: Vec<String>,
 }
 
 struct RepositoryRoot {
@@ -110,6 +117,7 @@ impl Repository {
         let selected = selection::select(base, found.roots, task, parallelism)?;
         let mut repository = Self::of(base, selected.roots, task, parallelism)?;
         repository.left_out = [found.left_out, selected.left_out].concat();
+        repository.patterns = patterns.to_vec();
         Ok(repository)
     }
 
@@ -125,7 +133,7 @@ impl Repository {
             RepositoryTask::Init => Inspection::of_uninstalled(&root.loader),
             RepositoryTask::Change | RepositoryTask::Destroy => inspect(&root.loader, task),
         })?;
-        let links = RootLinks::new(&roots, &inspections)?;
+        let links = RootLinks::new(base, &roots, &inspections)?;
         links.order()?;
 
         for (root, inspection) in roots.iter_mut().zip(inspections) {
@@ -139,12 +147,22 @@ impl Repository {
             parallelism,
             interrupt: base.interrupt.clone(),
             left_out: Vec::new(),
+            patterns: Vec::new(),
         })
     }
 
     /// A sentence for each directory that the patterns match, but that the command leaves alone.
     pub fn left_out(&self) -> &[String] {
         &self.left_out
+    }
+
+    /// The names of the roots that run without a stage, even if the command has chosen one.
+    pub fn roots_without_stage(&self) -> BTreeSet<String> {
+        let roots = self.roots.iter();
+        roots
+            .filter(|root| root.loader.requested_stage().is_none())
+            .map(|root| root.name.clone())
+            .collect()
     }
 
     /// The name and the loader of each root, sorted by name, for a caller that works through them
@@ -180,6 +198,16 @@ impl Repository {
         }
         let mut loader = root.loader.clone();
         loader.publishers = Some(self.links.publishers_for(index));
+
+        let patterns = if self.patterns.is_empty() {
+            std::slice::from_ref(&root.name)
+        } else {
+            self.patterns.as_slice()
+        };
+        loader.selected_as = Some(SelectedRoot {
+            name: root.name.clone(),
+            pattern: pattern_arguments(patterns),
+        });
         Ok(loader)
     }
 

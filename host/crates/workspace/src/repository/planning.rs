@@ -12,6 +12,7 @@ use pravo_engine::Plan;
 use pravo_model::plan::Summary;
 use serde::{Deserialize, Serialize};
 
+use super::holding::OutputEffect;
 use super::links::OutputSource;
 use super::schedule::{Turn, wait_for};
 use super::{PlanObserver, Repository, RepositoryRoot, RepositoryTask};
@@ -56,6 +57,12 @@ pub struct RootReview {
     pub changed_outputs: usize,
     /// How many resources its plan holds back.
     pub held_back: usize,
+    /// The roots without a plan because of which an apply leaves this root alone. A plan that has
+    /// such roots is never saved.
+    #[serde(skip)]
+    pub held_back_for: Vec<String>,
+    #[serde(skip)]
+    pub(super) output_effect: OutputEffect,
     #[serde(skip)]
     pub(super) plan: Option<EncodedPlan>,
     /// Whether an apply has something to record although nothing changes, such as a refresh.
@@ -85,9 +92,11 @@ impl RepositoryPlan {
 
     /// Whether an apply may change something, and so needs an approval.
     pub fn may_change_something(&self) -> bool {
-        let has_plan = |root: &RootReview| root.status == RootStatus::Failed && root.plan.is_some();
-        self.has_status(&[RootStatus::Changes, RootStatus::Postponed])
-            || self.roots.iter().any(has_plan)
+        self.roots.iter().any(|root| match root.status {
+            RootStatus::Changes | RootStatus::Postponed => root.held_back_for.is_empty(),
+            RootStatus::Failed => root.plan.is_some(),
+            RootStatus::Unchanged | RootStatus::Skipped => false,
+        })
     }
 
     /// The sum of the counts of all roots.
@@ -139,6 +148,9 @@ impl Repository {
             let review = review.unwrap_or_else(|| self.review_without_turn(index, &statuses));
             statuses.insert(index, review.status);
             roots.push(review);
+        }
+        if self.task == RepositoryTask::Change && self.interrupt.level() == 0 {
+            self.hold_back_publishers(&mut roots);
         }
         Ok(RepositoryPlan {
             roots,
@@ -291,6 +303,7 @@ impl RootReview {
         let plan = checked.inner();
         self.summary = plan.document.summary;
         self.changed_outputs = plan.published().len() + plan.outputs().len();
+        self.output_effect = OutputEffect::of(plan);
         self.held_back = checked.held_back().len();
         self.records_something = plan.records_something();
         self.status = if checked.is_refused() || !checked.blocked().is_empty() {

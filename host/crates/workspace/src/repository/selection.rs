@@ -8,6 +8,7 @@ use pravo_specification::load::{Stages, TagUsage};
 use super::discovery::{FoundRoots, parse_leniently};
 use super::schedule::in_parallel;
 use super::{RepositoryRoot, RepositoryTask};
+use crate::base::values::some_of;
 use crate::loader::shared_tags::takes;
 use crate::root::UnlinkedRoot;
 use crate::root::policies::tag_usage_with_policies;
@@ -17,6 +18,8 @@ use crate::{Error, Loader, VariableOption};
 pub(super) struct Share {
     pub(super) loader: Loader,
     usage: TagUsage,
+    /// The variables of its Terraform project, if the command sets any variable.
+    declared: BTreeSet<String>,
     stage: StageMatch,
 }
 
@@ -48,6 +51,9 @@ pub(super) fn select(
         check_tags(base, &shares)?;
         check_project_variables(base, &shares)?;
         check_stage(base, &shares)?;
+        if task != RepositoryTask::Init {
+            base.warn(&unused_file_variables(base, &shares));
+        }
     }
 
     let is_one_stage = base.requested_stage().is_some() || has_stage_tag(base)?;
@@ -118,6 +124,7 @@ fn share_of_variables(mut loader: Loader, stage: StageMatch) -> Result<Share, Er
         return Ok(Share {
             loader,
             usage,
+            declared: BTreeSet::new(),
             stage,
         });
     }
@@ -130,6 +137,9 @@ fn share_of_variables(mut loader: Loader, stage: StageMatch) -> Result<Share, Er
         }
         VariableOption::File(_) => declared.is_some(),
     });
+
+    let names = declared.into_iter().flat_map(|declared| declared.keys());
+    let declared: BTreeSet<String> = names.map(|name| name.to_string()).collect();
 
     let tags = given.values.iter().map(|(tag, _)| tag.as_str());
     let own: BTreeSet<&str> = tags.clone().filter(|tag| takes(&root, tag)).collect();
@@ -145,6 +155,7 @@ fn share_of_variables(mut loader: Loader, stage: StageMatch) -> Result<Share, Er
     Ok(Share {
         loader,
         usage,
+        declared,
         stage,
     })
 }
@@ -190,6 +201,35 @@ fn check_project_variables(base: &Loader, shares: &[&Share]) -> Result<(), Error
         )),
         None => Ok(()),
     }
+}
+
+/// A warning for each `-var-file` that sets variables which no root has.
+fn unused_file_variables(base: &Loader, shares: &[&Share]) -> Vec<Diagnostic> {
+    let mut warnings = Vec::new();
+    for option in &base.parameters.variables {
+        let VariableOption::File(file) = option else {
+            continue;
+        };
+
+        // The roots report a file that cannot be read.
+        let mut unused = file.names(base.environment()).unwrap_or_default();
+        unused.retain(|name| !shares.iter().any(|share| share.declared.contains(name)));
+        if unused.is_empty() {
+            continue;
+        }
+
+        let names = unused
+            .iter()
+            .map(|name| format!("`{}`", name.escape_debug()));
+        let summary = format!(
+            "{} sets {}, which no root declares",
+            file.path().display(),
+            some_of(names, 10)
+        );
+        let warning = Diagnostic::warning("terraform.variable", summary);
+        warnings.push(warning.with_help("add a variable block, or remove the value"));
+    }
+    warnings
 }
 
 /// An option without its value, which may be a secret.

@@ -62,11 +62,7 @@ pub(super) fn of_project(directory: &Path, root: &Root) -> Option<String> {
 /// selected for one command only.
 pub(super) fn ways_to_start(root: &Root) -> String {
     const SYNC: &str = "to share that state with Terraform, set PRAVO_SYNC_TFSTATE=true";
-    let selection = if root.workspace() == workspaces::DEFAULT {
-        String::new()
-    } else {
-        format!("TF_WORKSPACE='{}' ", root.workspace())
-    };
+    let selection = workspace_prefix(root);
     let backend = root.project().and_then(|tree| tree.module.backend.as_ref());
     let import = if backend.is_none_or(|backend| BackendKind::named(&backend.kind).is_supported()) {
         format!("{selection}pravo state import-tfstate")
@@ -86,6 +82,15 @@ pub(super) fn ways_to_start(root: &Root) -> String {
     )
 }
 
+/// What has to precede a command to select the root's workspace.
+pub(super) fn workspace_prefix(root: &Root) -> String {
+    if root.workspace() == workspaces::DEFAULT {
+        String::new()
+    } else {
+        format!("TF_WORKSPACE='{}' ", root.workspace())
+    }
+}
+
 /// Whether a state file has resources. An encrypted file is assumed to have some.
 fn has_resources(file: StateFileOutline) -> bool {
     file.encrypted_data.is_some()
@@ -95,8 +100,8 @@ fn has_resources(file: StateFileOutline) -> bool {
             .is_some_and(|list| !list.is_empty())
 }
 
-/// Finds the first Terraform state or backend, and describes its location for use in a message.
-pub(super) fn in_directory(root: &Path) -> Option<String> {
+/// Finds the first Terraform state with resources in the root's directory, in any workspace.
+pub(super) fn state_in_directory(root: &Path) -> Option<String> {
     let workspaces = std::fs::read_dir(root.join(WORKSPACES))
         .into_iter()
         .flatten()
@@ -109,14 +114,17 @@ pub(super) fn in_directory(root: &Path) -> Option<String> {
         .into_iter()
         .chain(states)
         .find(|state| may_have(&root.join(state), has_resources));
+    state.map(|state| state.display().to_string())
+}
+
+/// Finds the first Terraform state or backend, and describes its location for use in a message.
+pub(super) fn in_directory(root: &Path) -> Option<String> {
     let backend = Path::new(WORKING_DIRECTORY).join(STATE);
     let in_backend = || {
         may_have(&root.join(&backend), |file| file.backend.is_some())
             .then(|| format!("the backend that {} names", backend.display()))
     };
-    state
-        .map(|state| state.display().to_string())
-        .or_else(in_backend)
+    state_in_directory(root).or_else(in_backend)
 }
 
 /// Whether a file may have a property. A file that exists but cannot be read or parsed is assumed

@@ -10,6 +10,7 @@
 //! | What follows from it? | `decision`, a pure function. `tests` is its table of cases |
 //! | What is the user told? | `findings` |
 //! | What is read after a state has gone back in time? | `rollback` |
+//! | How does each of several roots get its first state? | `first_state` |
 //! | Which stage does a state belong to? | `stage` |
 //! | What has become of Terraform's state since the import, and who owns it? | `predecessor` |
 //!
@@ -21,6 +22,7 @@ mod decision;
 mod facts;
 mod files;
 mod findings;
+pub(crate) mod first_state;
 mod gather;
 mod known;
 pub(crate) mod predecessor;
@@ -172,11 +174,12 @@ impl StateCheck<'_> {
         facts: &StateFacts,
         purpose: CheckPurpose<'_>,
     ) -> Result<Vec<Diagnostic>, Error> {
-        conclude(
-            &decide(facts, purpose).findings,
-            self.state,
-            Some(self.root),
-        )
+        let findings = decide(facts, purpose).findings;
+        if let [finding @ Finding::StillInTerraform(_)] = findings.as_slice() {
+            let error = finding.diagnostic(&self.state.place(), Some(self.root));
+            return Err(Error::of(error.with_help(self.ways_to_start()?)));
+        }
+        conclude(&findings, self.state, Some(self.root))
     }
 
     /// Like [`StateCheck::check`], but reports the warnings directly, for a command that has no

@@ -186,6 +186,14 @@ fn read_outputs(loader: &Loader, config: &Value) -> Result<RemoteOutputs, Error>
         match OwnerFile::read(&source, &origin) {
             Ok(Some(owner)) => {
                 warning = owner.warning(&source, &origin);
+                if let Some(warning) = &mut warning
+                    && let Some(root) = left_out_owner(loader, config, &owner)
+                {
+                    warning.help = format!(
+                        "to read the current outputs, add the root {root} to the pattern, with \
+                         --roots {root}"
+                    );
+                }
                 if !owner.synced {
                     is_outdated = true;
                 }
@@ -204,6 +212,16 @@ fn read_outputs(loader: &Loader, config: &Value) -> Result<RemoteOutputs, Error>
     let outputs = outputs_of_tfstate(&text.ok_or_else(|| source.absent())?)
         .map_err(|what| Error::message(CODE, format!("{}: {what}", source.place())))?;
     Ok(RemoteOutputs { warning, ..outputs })
+}
+
+/// In a command for several roots, the root outside the pattern that has taken a state over.
+fn left_out_owner(loader: &Loader, config: &Value, owner: &OwnerFile) -> Option<String> {
+    // A pull request can choose the owner file, and so the directory that would be examined.
+    if !loader.trust().is_reviewed() {
+        return None;
+    }
+    let publishers = loader.publishers.as_ref()?;
+    publishers.left_out_owner(&selected_state(loader, config)?, &owner.place)
 }
 
 /// The warning for an owner file that cannot be read. It can be turned off, because a reader's

@@ -1,0 +1,151 @@
+//! How projects with `backend` blocks get their first states.
+
+use pravo_tests::support::sandbox::{Ran, Sandbox};
+
+use super::{APPLY, change_input, final_statuses};
+
+const NETWORK: &str = r#"
+terraform {
+  backend "local" { path = "../network.tfstate" }
+}
+resource "terraform_data" "subnet" { input = "one" }
+output "subnet" { value = terraform_data.subnet.output }
+"#;
+
+const SHOP: &str = r#"
+terraform {
+  backend "local" { path = "../shop.tfstate" }
+}
+data "terraform_remote_state" "network" {
+  backend = "local"
+  config  = { path = "../network.tfstate" }
+}
+resource "terraform_data" "server" { input = data.terraform_remote_state.network.outputs.subnet }
+"#;
+
+const NETWORK_STATE: &str = r#"{"version": 4, "terraform_version": "1.9.0", "serial": 1,
+"lineage": "a3f1", "outputs": {"subnet": {"value": "one", "type": "string"}}, "resources": []}"#;
+
+fn two_projects() -> Sandbox {
+    let repository = Sandbox::new();
+    repository.write("network/main.tf", NETWORK);
+    repository.write("shop/main.tf", SHOP);
+    repository
+}
+
+fn init_with_syncing(repository: &Sandbox) -> Ran {
+    let mut command = repository.command("init ./... --approve");
+    let output = command.env("PRAVO_SYNC_TFSTATE", "true").output();
+    output.expect("pravo can be started").into()
+}
+
+#[test]
+fn one_command_creates_the_states_on_the_first_day() {
+    let repository = two_projects();
+    repository.pravo("init ./... --approve").exits(0);
+    repository.pravo(APPLY).exits(1).says(&[
+        "run pravo state create ./...",
+        "run pravo -C network state import-tfstate",
+    ]);
+
+    let created = repository.pravo("state create ./...").exits(0);
+    created.prints(&["network  created", "shop     created"]);
+    repository.pravo(APPLY).exits(0);
+    let again = repository.pravo("state create ./...").exits(0);
+    again.prints(&["network  already has a state"]);
+
+    // The pattern does not help to start over after a loss.
+    let state = repository.path().join("network/pravo.state");
+    std::fs::remove_file(state).expect("the state exists");
+    let refused = repository.pravo("state create ./...").exits(1);
+    refused.says(&["no state was created", "is gone"]);
+}
+
+#[test]
+fn no_state_is_created_if_terraform_has_or_may_have_one() {
+    let repository = two_projects();
+    repository.write("network.tfstate", NETWORK_STATE);
+    repository.write("partial/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    repository.pravo("init ./... --approve").exits(0);
+
+    let refused = repository.pravo("state create ./...").exits(1);
+    let refused = refused.says(&[
+        "Terraform has one at",
+        "cannot tell whether Terraform has one",
+    ]);
+    refused.prints(&["network  failed", "partial  failed", "shop     created"]);
+    assert!(!repository.path().join("network/pravo.state").exists());
+    assert!(!repository.path().join("partial/pravo.state").exists());
+}
+
+#[test]
+fn init_leaves_synced_projects_ready_in_every_checkout() {
+    let repository = two_projects();
+    init_with_syncing(&repository).exits(0);
+    repository.pravo(APPLY).exits(0);
+    let written = repository.read("network.tfstate").expect("it is synced");
+    assert!(written.contains("terraform_data"), "{written}");
+    change_input(&repository, "network/main.tf");
+    repository.pravo("plan ./... --out all.plan").exits(0);
+
+    // A fresh checkout has only the code and the lock files.
+    for root in ["network", "shop"] {
+        for folder in [".terraform", ".pravo"] {
+            let folder = repository.path().join(root).join(folder);
+            if folder.exists() {
+                std::fs::remove_dir_all(folder).expect("it can be removed");
+            }
+        }
+    }
+    for (command, advice) in [
+        ("plan ./...", "run pravo init ./..."),
+        ("state create ./...", "run pravo init ./..."),
+        ("-C network plan", "bin/terraform init"),
+    ] {
+        let refused = repository.pravo(command).exits(1).says(&[advice]);
+        assert!(
+            !refused.stderr.contains("state create"),
+            "{}",
+            refused.stderr
+        );
+    }
+
+    repository.pravo("init ./...").exits(0);
+    assert_eq!(
+        final_statuses(&repository, "apply all.plan", 0),
+        "network:applied shop:applied"
+    );
+}
+
+#[test]
+fn init_names_the_command_for_a_backend_that_it_cannot_complete() {
+    let repository = Sandbox::new();
+    repository.write("partial/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    let failed = init_with_syncing(&repository).exits(1);
+    failed.says(&["bin/terraform -chdir=partial init"]);
+}
+
+#[test]
+fn an_import_takes_one_root() {
+    let refused = two_projects().pravo("state import-tfstate ./...").exits(1);
+    refused.says(&["one root at a time", "pravo -C DIR state import-tfstate"]);
+}
+
+#[test]
+fn outdated_outputs_are_reported_before_the_question_with_the_root_to_add() {
+    let repository = two_projects();
+    repository.write("network.tfstate", NETWORK_STATE);
+    repository.pravo("init ./... --approve").exits(0);
+    repository.pravo("-C network state import-tfstate").exits(0);
+    repository.pravo("state create ./...").exits(0);
+    change_input(&repository, "network/main.tf");
+    repository.pravo(APPLY).exits(0);
+
+    let declined = repository.pravo("apply shop/...").exits(1);
+    let question = declined.stderr.split_once("Do you want");
+    let (before, _) = question.expect("pravo asks");
+    assert!(before.contains("may be out of date"), "{before}");
+    assert!(before.contains("with --roots network"), "{before}");
+    let advised = "plan shop/... --roots network --detailed-exitcode";
+    repository.pravo(advised).exits(0);
+}
