@@ -6,6 +6,7 @@ pub(crate) mod error;
 pub mod permissions;
 pub(crate) mod refusals;
 pub(crate) mod reporter;
+pub(crate) mod shell_addresses;
 pub(crate) mod store;
 #[doc(hidden)]
 pub mod values;

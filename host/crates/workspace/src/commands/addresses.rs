@@ -10,6 +10,8 @@ use pravo_specification::Root;
 use pravo_terraform::address::{InstancePath, Target};
 use pravo_terraform::tree::is_project;
 
+use crate::base::shell_addresses::without_quotes;
+pub use crate::base::shell_addresses::{for_shell, parse_path};
 use crate::loader::project::is_plain_project;
 use crate::{Error, Loader};
 
@@ -41,47 +43,6 @@ pub fn advice_for_lost_start(text: &str) -> Option<&'static str> {
         "if it starts with a name such as $publish, put it in single quotes, so that the shell \
          does not expand that name",
     )
-}
-
-/// Parses a CUE path whose quotes a shell may have removed, such as `teams.data-eng.logs`.
-pub fn parse_path(text: &str) -> Result<Address, AddressError> {
-    text.parse().or_else(|error| {
-        if text.contains('"') {
-            return Err(error);
-        }
-        let parts: Vec<String> = text.split('.').map(with_quoted_label).collect();
-        parts.join(".").parse().map_err(|_| error)
-    })
-}
-
-/// Quotes the label in a part of a path, such as `data-eng[0]`, if the label needs quotes. Other
-/// punctuation is more likely to be a mistake than a name, and is left for the parser to refuse.
-fn with_quoted_label(part: &str) -> String {
-    let (label, indexes) = part.split_at(part.find('[').unwrap_or(part.len()));
-    let is_name = !label.is_empty()
-        && label
-            .chars()
-            .all(|c| c.is_alphanumeric() || "_-/:@+".contains(c));
-    if is_name && label.parse::<Address>().is_err() {
-        format!("\"{label}\"{indexes}")
-    } else {
-        part.to_owned()
-    }
-}
-
-/// What is left of an address that is pasted into a shell.
-pub(crate) fn without_quotes(address: &Address) -> String {
-    address.as_str().replace('"', "")
-}
-
-/// An address as it has to be typed in a shell. It gets single quotes only if it would otherwise
-/// lose its meaning, as `hosts."example.com"` does.
-pub fn for_shell(address: &Address) -> String {
-    if parse_path(&without_quotes(address)).as_ref() == Ok(address) {
-        address.to_string()
-    } else {
-        format!("'{}'", address.as_str().replace('\'', r"'\''"))
-    }
 }
 
 /// Whether a text has a meaning in Terraform's spelling that it does not have as a CUE path.

@@ -45,24 +45,6 @@ impl Loader {
         }
     }
 
-    /// Advises `--stage` if `word`, which a command could not use as an argument, is a stage.
-    #[doc(hidden)]
-    pub fn advice_for_stage_name(&self, word: &str) -> Option<String> {
-        // Terraform mode lacks the option.
-        if self.terraform_addresses.is_some() {
-            return None;
-        }
-
-        // A pull request may not look at the states of other workspaces.
-        let names = if self.trust().is_reviewed() {
-            self.stage_names()
-        } else {
-            self.listed_stages()
-        };
-        let is_stage = names.ok()?.iter().any(|name| name == word);
-        is_stage.then(|| format!("to choose the stage {word}, write --stage {word}"))
-    }
-
     /// Reads the state of every stage. Few people may read all of them, so a state that cannot be
     /// read is only a warning.
     #[doc(hidden)]

@@ -27,6 +27,23 @@ impl Loader {
             found => found.map(|_| true),
         }
     }
+
+    /// Advises `--stage` if `word`, which a command could not use as an argument, is a stage.
+    #[doc(hidden)]
+    pub fn advice_for_stage_name(&self, word: &str) -> Option<String> {
+        // Terraform mode lacks the option.
+        if self.terraform_addresses.is_some() {
+            return None;
+        }
+
+        // A pull request may not look at the states of other workspaces.
+        let is_stage = if self.trust().is_reviewed() {
+            self.has_stage(word).ok()?
+        } else {
+            self.listed_stages().ok()?.iter().any(|name| name == word)
+        };
+        is_stage.then(|| format!("to choose the stage {word}, write --stage {word}"))
+    }
 }
 
 /// Fails unless it is clear which stage the operator means, and `state` can be that stage's own.

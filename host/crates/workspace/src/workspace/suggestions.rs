@@ -5,7 +5,7 @@ use pravo_engine::PUBLISH;
 use pravo_model::specification::Output;
 use pravo_model::{Address, Path, PathStep, Segment, Value};
 
-use crate::commands::addresses::{for_shell, without_quotes};
+use crate::base::shell_addresses::{for_shell, without_quotes};
 use crate::{Error, Workspace};
 
 impl Workspace {
