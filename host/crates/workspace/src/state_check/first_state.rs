@@ -20,7 +20,9 @@ const CODE: &str = "state.terraform";
 /// What `state create` has done in one of several roots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FirstState {
+    /// An empty state was created.
     Created,
+    /// The root has a state already.
     Exists,
     /// The root can be planned without a state.
     NotNeeded,
