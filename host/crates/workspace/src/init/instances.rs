@@ -282,11 +282,14 @@ async fn instances_despite_missing_attributes(
     let unlinked = UnlinkedRoot::read_with(loader, |root| root.allow_missing_attributes()).ok()?;
     let root = unlinked.link_unknown(loader).ok()?;
     let front_end = root.front_end();
-    let (instances, failure) = Engine::new(&front_end, root.providers.shared())
+    pravo_engine::for_each_body(&front_end, drop).ok()?;
+
+    // This evaluation also checks the bodies against their schemas, so it still fails at its end.
+    let (instances, _) = Engine::new(&front_end, root.providers.shared())
         .evaluation(state, known, Wanted::Nothing)
         .instances_and_failure()
         .await;
-    failure.is_none().then_some(instances)
+    Some(instances)
 }
 
 /// Shows the errors as warnings. They must not fail `init`, because they are normal between
