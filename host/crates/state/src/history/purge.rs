@@ -49,7 +49,11 @@ pub(crate) fn purge(write: &WriteTransaction, secret: &Secret) -> Result<Purged,
     for row in write.open_table(ANNOTATIONS)?.iter()? {
         let (name, value) = row?;
         purged.obstacle_if(secret.is_in(value.value()), || {
-            format!("the {} values", printable(name.value()))
+            if name.value() == AnnotationKey::AppliedVariables.name() {
+                "the variables of the last apply".to_owned()
+            } else {
+                format!("the {} values", printable(name.value()))
+            }
         });
     }
     for table in [TRANSACTIONS, ORIGINS] {
