@@ -50,7 +50,7 @@ pub(super) async fn run(
                 "{} {}\nwithout the gateway and without $allow:\n{}{}",
                 package.short(),
                 schema.version,
-                permission_text(&permissions::of_process(
+                permission_text(&permissions::without_gateway(
                     &package.short(),
                     &Allow::default()
                 )),

@@ -137,7 +137,7 @@ fn approve_without_gateway(
              true in $settings or in the $allow of each instance"
                 .to_owned(),
         );
-        let defaults = permissions::of_process(&entry.package.short(), &Allow::default());
+        let defaults = permissions::without_gateway(&entry.package.short(), &Allow::default());
         lines.extend(defaults.into_iter().map(|line| line.text));
     }
 

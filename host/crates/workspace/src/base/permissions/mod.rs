@@ -247,7 +247,7 @@ pub fn of_manifest(needs: &Grants, earlier: &Grants, is_bundled: bool) -> Vec<Pe
 }
 
 /// Describes what a Terraform provider, or a provisioner, gets without the gateway.
-pub fn of_process(name: &str, allow: &Allow) -> Vec<PermissionLine> {
+pub fn without_gateway(name: &str, allow: &Allow) -> Vec<PermissionLine> {
     let group = InstanceGroup {
         enforcement: Enforcement::Process,
         allows: vec![allow.clone()],
