@@ -11,9 +11,8 @@ use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
-use pravo_workspace::repository::{
-    FirstState, Repository, RepositoryPlan, RepositoryTask, pattern_arguments,
-};
+use pravo_workspace::migration::FirstState;
+use pravo_workspace::repository::{Repository, RepositoryPlan, RepositoryTask, pattern_arguments};
 use pravo_workspace::{Loader, PlanOptions};
 use serde_json::{Value as Json, json};
 

@@ -39,7 +39,6 @@ use self::links::RootLinks;
 pub use self::planning::{PlanKeeping, RepositoryPlan, RootReview, RootStatus};
 use self::schedule::{Direction, Turn, in_parallel, wait_for};
 use crate::loader::publishers::SelectedRoot;
-pub use crate::state_check::first_state::FirstState;
 use crate::{Applied, CheckedPlan, Error, Interrupt, Loader};
 
 /// The roots that a command runs in.

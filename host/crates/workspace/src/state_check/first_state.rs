@@ -1,9 +1,4 @@
-//! Gets a project with a backend ready for its first plan, if it is one of several roots.
-//!
-//! A backend block suggests that Terraform has a state, so such a project cannot be planned until
-//! the user has chosen to sync, to import, or to start with an empty state. In a single root,
-//! `state create` overrides every doubt. Nobody has looked at each root of a pattern, so there the
-//! backend has to show that it has no state.
+//! Checks that a project with a backend really is new, and says how such a project gets a state.
 
 use pravo_diag::Diagnostic;
 use pravo_model::settings::StateSettings;
@@ -11,94 +6,13 @@ use pravo_model::state::{StateStore as _, StateView};
 
 use super::{CheckPurpose, Finding, KnownStates, StateCheck, TfstateLookup, decide, files};
 use crate::loader::backend::{backend_of, declared};
-use crate::migration::BackendChange;
-use crate::root::state::RootWithState;
-use crate::{Error, Loader, sync};
+use crate::{Error, sync};
 
 const CODE: &str = "state.terraform";
 
-/// What `state create` has done in one of several roots.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FirstState {
-    /// An empty state was created.
-    Created,
-    /// The root has a state already.
-    Exists,
-    /// The root can be planned without a state.
-    NotNeeded,
-}
-
-#[doc(hidden)]
-impl Loader {
-    /// Creates an empty state if only the backend block keeps the root from being planned.
-    ///
-    /// # Errors
-    /// If the root is synced, if its backend has a state or cannot be read, or if there is any other
-    /// sign that the root has had a state.
-    pub async fn create_first_state(&self) -> Result<FirstState, Error> {
-        {
-            let project = RootWithState::open(self)?;
-            let view = project.state.view()?;
-            if view.last_transaction()?.is_some() {
-                return Ok(FirstState::Exists);
-            }
-
-            let check = project.check();
-            let lookup = check.terraform_of_empty_state(&*view)?;
-            if !matches!(lookup, TfstateLookup::Expected(_)) {
-                self.warn(&check.check(&*view)?);
-                return Ok(FirstState::NotNeeded);
-            }
-            check.require_new_root(&*view)?;
-        }
-
-        self.open()?.create_state().await?;
-        Ok(FirstState::Created)
-    }
-
-    /// Selects the backend as `init` does in Terraform mode, if the root is to be synced and has no
-    /// state without that.
-    ///
-    /// # Errors
-    /// If the backend is incomplete, or cannot be read.
-    pub async fn init_synced_backend(&self) -> Result<(), Error> {
-        if !self.trust().is_reviewed()
-            || sync::is_requested(self)? != Some(true)
-            || !pravo_terraform::tree::is_project(self.directory())
-            || self.followed_backend()?.is_some()
-        {
-            return Ok(());
-        }
-        {
-            let project = RootWithState::open(self)?;
-            if !project.check().awaits_syncing()?
-                || project.state.view()?.last_transaction()?.is_some()
-            {
-                return Ok(());
-            }
-        }
-
-        let selected = self.init_backend(&[], BackendChange::Refuse).await;
-        selected.map_err(|mut error| {
-            let name = self
-                .selected_as
-                .as_ref()
-                .map_or(".", |root| root.name.as_str());
-            for diagnostic in &mut error.diagnostics {
-                diagnostic.help = format!(
-                    "run pravo link bin/terraform, and then bin/terraform -chdir={name} init, \
-                     with the usual -backend-config"
-                );
-            }
-            error
-        })?;
-        self.tfstate_status()?.problem.map_or(Ok(()), Err)
-    }
-}
-
 impl StateCheck<'_> {
     /// Whether the variable or the lock file asks to sync the backend that the project declares.
-    fn awaits_syncing(self) -> Result<bool, Error> {
+    pub(crate) fn awaits_syncing(self) -> Result<bool, Error> {
         Ok(
             declared(self.root).is_some_and(|backend| backend.kind.can_be_synced())
                 && self.settings.state.keys.is_empty()
@@ -159,7 +73,7 @@ impl StateCheck<'_> {
     }
 
     /// Fails unless the backend has no state, and nothing else suggests that the root has one.
-    fn require_new_root(self, view: &dyn StateView) -> Result<(), Error> {
+    pub(crate) fn require_new_root(self, view: &dyn StateView) -> Result<(), Error> {
         let command = self.command_in_root();
         let refusal = |reason: &str, help: String| {
             let error = Diagnostic::error(CODE, format!("no state was created: {reason}"));

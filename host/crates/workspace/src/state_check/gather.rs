@@ -120,7 +120,7 @@ impl StateCheck<'_> {
 
     /// Finds out whether Terraform has a state for a project whose state in pravo is empty. The
     /// backend is asked if possible, and otherwise the project's files decide.
-    pub(super) fn terraform_of_empty_state(
+    pub(crate) fn terraform_of_empty_state(
         self,
         view: &dyn StateView,
     ) -> Result<TfstateLookup, Error> {

@@ -10,7 +10,7 @@
 //! | What follows from it? | `decision`, a pure function. `tests` is its table of cases |
 //! | What is the user told? | `findings` |
 //! | What is read after a state has gone back in time? | `rollback` |
-//! | How does each of several roots get its first state? | `first_state` |
+//! | Is a project with a backend really new? | `first_state` |
 //! | Which stage does a state belong to? | `stage` |
 //! | What has become of Terraform's state since the import, and who owns it? | `predecessor` |
 //!
@@ -22,7 +22,7 @@ mod decision;
 mod facts;
 mod files;
 mod findings;
-pub(crate) mod first_state;
+mod first_state;
 mod gather;
 mod known;
 pub(crate) mod predecessor;
