@@ -51,7 +51,7 @@ fn the_provider_keeps_its_password_and_verifies_its_server() {
         );
         let shown = root.pravo("init --approve").exits(0).stdout;
         assert!(
-            shown.contains("over TCP (plans cannot be held read-only)")
+            shown.contains("may send anything over TCP, even during a plan")
                 && shown.contains("and sees the password"),
             "{shown}"
         );
