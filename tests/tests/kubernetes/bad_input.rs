@@ -97,7 +97,7 @@ fn manifests() {
         ),
         (
             r#"apiVersion: "v1", kind: "ConfigMap", metadata: name: "A", data: "?": "b""#,
-            "2 fields are invalid\n    metadata.name: Invalid",
+            "2 fields are invalid\n  │   metadata.name: Invalid",
         ),
         (
             r#"apiVersion: "v1", kind: "ConfigMapList", items: []"#,

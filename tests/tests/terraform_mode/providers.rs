@@ -234,7 +234,7 @@ fn the_directory_of_inputs_covers_new_files_but_no_private_ones() {
     };
     checkout
         .approve()
-        .prints(&["the inputs that the code names in the root directory"]);
+        .prints(&["the files that the code names in the root directory"]);
     let lock = checkout.0.read("pravo.lock");
     let private = ["site/prod.tfvars", "site/.env", "site/.git/config"];
     for name in ["site/index.html", "site/news/a.html", "other/file"]
