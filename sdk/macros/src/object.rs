@@ -102,7 +102,6 @@ pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
             const DESCRIPTION: &'static str = #description;
             const HAS_RULES: bool = false #(| #rules)*;
             fn fields() -> ::std::vec::Vec<::pravo_sdk::Field> {
-                #[allow(unused_imports)]
                 use ::pravo_sdk::attribute::AnyFieldType as _;
                 let mut fields = ::std::vec::Vec::new();
                 #(#definitions)*
