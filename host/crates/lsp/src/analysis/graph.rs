@@ -5,11 +5,10 @@
 //! reference copies the parts of its target, and a cycle sees those found so far.
 
 use pravo_cue::builtin::{Function, Package};
-use pravo_cue::syntax::ast::LiteralKind;
-use pravo_cue::syntax::literal;
 use pravo_cue::{Map, Set};
 use pravo_model::Segment;
 
+use super::child_step::{ChildStep, applies, elements, step_to};
 use super::packages::{Imported, META, PackageArena};
 use super::shape::{NameFacts, Shape};
 use super::tree::{Binding, Key, Kind, Label, Node, Tree};
@@ -42,17 +41,6 @@ enum VertexOrigin<'a> {
     Package(String),
     Child(Vertex, ChildStep<'a>),
     Operand(Node<'a>, Environment),
-}
-
-#[derive(Clone, PartialEq, Eq, Hash)]
-enum ChildStep<'a> {
-    Field(Key),
-    Index(usize),
-    /// The value of a pattern or a computed label, or an element of a list whose index is not
-    /// known.
-    Template(Node<'a>),
-    /// All fields or elements at once.
-    Each,
 }
 
 /// One of the things that are unified into a vertex, after references have been followed.
@@ -802,114 +790,6 @@ impl<'a> Graph<'a> {
             }
         }
         environment
-    }
-}
-
-/// The step from the vertex of a node's parent to its own, unless they are the same.
-fn step_to<'a>(node: Node<'a>, parent: Node<'a>) -> Option<ChildStep<'a>> {
-    match (node.field().map(|field| &field.label), parent.kind()) {
-        (Some(Label::Named(key)), _) => Some(ChildStep::Field(key.clone())),
-        (Some(_), _) => Some(ChildStep::Template(node)),
-        (
-            None,
-            Kind::List {
-                elements, fixed, ..
-            },
-        ) => Some(
-            elements
-                .binary_search(&node.id)
-                .ok()
-                .filter(|index| index < fixed)
-                .map_or(ChildStep::Template(node), ChildStep::Index),
-        ),
-        (None, _) => None,
-    }
-}
-
-/// The elements of a list literal that may be at a step.
-fn elements<'a>(list: Node<'a>, step: &ChildStep<'a>) -> impl Iterator<Item = Node<'a>> + use<'a> {
-    let mut ids = Vec::new();
-    if let Kind::List {
-        elements,
-        fixed,
-        rest,
-    } = list.kind()
-    {
-        match step {
-            ChildStep::Index(index) if index < fixed => ids.extend(elements.get(*index)),
-            ChildStep::Index(_) => ids.extend(elements.iter().skip(*fixed).chain(rest)),
-            ChildStep::Each => ids.extend(elements.iter().chain(rest)),
-            ChildStep::Template(element) if element.parent() == Some(list) => {
-                ids.extend([&element.id].into_iter().chain(rest))
-            }
-            ChildStep::Template(_) => ids.extend(rest),
-            ChildStep::Field(_) => {}
-        }
-    }
-    ids.into_iter().map(move |id| list.at(id))
-}
-
-/// Whether a pattern or a field with a computed label may apply at a step. A label that could be
-/// anything is taken to be none of the declared ones.
-fn applies<'a>(template: Node<'a>, step: &ChildStep<'a>, is_declared: bool) -> bool {
-    match (template.field().map(|field| &field.label), step) {
-        (_, ChildStep::Each) => true,
-        (_, ChildStep::Template(own)) if *own == template => true,
-        (Some(Label::Pattern(pattern)), ChildStep::Template(_)) => {
-            matches_name(template.at(*pattern), None)
-        }
-        (Some(Label::Pattern(pattern)), ChildStep::Field(key)) => {
-            key.is_regular && matches_name(template.at(*pattern), Some(&key.name))
-        }
-        (Some(Label::Computed(start, end)), ChildStep::Field(key)) => {
-            let is_arbitrary = start.is_empty() && end.is_empty();
-            key.is_regular
-                && !(is_declared && is_arbitrary)
-                && key.name.starts_with(start)
-                && key.name.ends_with(end)
-        }
-        _ => false,
-    }
-}
-
-/// Whether a pattern may match a name, or one that is not known.
-fn matches_name(pattern: Node<'_>, name: Option<&str>) -> bool {
-    match (pattern.kind(), name) {
-        (Kind::All(operands), _) => operands
-            .iter()
-            .all(|id| matches_name(pattern.at(*id), name)),
-        (Kind::Any(operands), _) => operands
-            .iter()
-            .any(|id| matches_name(pattern.at(*id), name)),
-        (Kind::Literal(LiteralKind::String), Some(name)) => literal::label(pattern.text()) == name,
-        (Kind::Other, Some(name)) => matches_bound(pattern.text(), name).unwrap_or(true),
-        _ => true,
-    }
-}
-
-/// Decides `!="a"`, and `=~` and `!~` with plain text that may be anchored. That covers most
-/// patterns without compiling any expression.
-fn matches_bound(bound: &str, name: &str) -> Option<bool> {
-    let (operator, operand) = bound.split_at_checked(2)?;
-    let operand = literal::plain_string(operand.trim())?;
-    let unanchored = operand.strip_prefix('^').unwrap_or(&operand);
-    let text = unanchored.strip_suffix('$').unwrap_or(unanchored);
-    let is_match = text
-        .chars()
-        .all(|c| c.is_alphanumeric() || "_-".contains(c))
-        .then(
-            || match (operand.starts_with('^'), operand.ends_with('$')) {
-                (true, true) => name == text,
-                (true, false) => name.starts_with(text),
-                (false, true) => name.ends_with(text),
-                (false, false) => name.contains(text),
-            },
-        );
-    match operator {
-        "!=" => Some(name != operand),
-        "=~" => is_match,
-        "!~" => is_match.map(|is_match| !is_match),
-        _ => None,
     }
 }
 

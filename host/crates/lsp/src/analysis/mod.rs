@@ -10,13 +10,14 @@
 //! |---|---|
 //! | How is a file with syntax errors parsed? | `repair` |
 //! | Which declaration does an identifier refer to? | `lower`, `tree` |
-//! | Which structs and schemas are unified into a field? | `graph`, `packages` |
+//! | Which structs and schemas are unified into a field? | `graph`, `child_step`, `packages` |
 //! | Which fields does a provider's type have, and which meta fields? | `shape`, `meta.cue` |
 //! | What is shown about a name? | `describe`, `markdown` |
 //! | What is offered, shown, listed and found? | `completion`, `hover`, `symbols`, `references` |
 //! | Can the label of a field end up in a value? | `labels` |
 //! | Could a field hold resources with other tags? | `resources` |
 
+mod child_step;
 mod completion;
 mod context;
 mod describe;
