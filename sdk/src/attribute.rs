@@ -393,7 +393,7 @@ impl<T: AttributeValue> AttributeValue for BTreeMap<String, T> {
     }
 }
 
-/// The value has its elements in order, whatever the order of the set.
+/// Converts to a [`Value`] with sorted elements, so the iteration order of the set does not matter.
 impl<T, S> AttributeValue for HashSet<T, S>
 where
     T: AttributeValue + Eq + Hash,
@@ -416,7 +416,7 @@ where
     }
 }
 
-/// The value has its entries in the order of their keys, whatever the order of the map.
+/// Converts to a [`Value`] with sorted keys, so the iteration order of the map does not matter.
 impl<T: AttributeValue, S: BuildHasher + Default> AttributeValue for HashMap<String, T, S> {
     const FORM: Form = T::FORM.collected();
     const CHOICES: &'static [&'static str] = T::CHOICES;

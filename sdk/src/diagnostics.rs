@@ -99,7 +99,8 @@ impl Display for Diagnostics {
     }
 }
 
-/// Lets a function that returns another error type, such as `anyhow`'s, use `?` on the SDK's results.
+/// Lets a function that returns another error type, such as `anyhow`'s, use `?` on the SDK's
+/// results.
 impl Error for Diagnostics {}
 
 impl From<Diagnostic> for Diagnostics {
@@ -150,8 +151,10 @@ from_errors!(
     std::string::FromUtf8Error
 );
 
-/// No type implements this trait. Through the implementation below, the compiler names it and shows
-/// its label when `?` meets an error that cannot be converted. It shows no message or note there.
+/// Exists only to improve a compiler error, so no type implements this trait.
+///
+/// When `?` meets an error that cannot be converted, the `From` implementation below makes the
+/// compiler name this trait. The advice is a label, because a message or a note is not shown there.
 #[doc(hidden)]
 #[diagnostic::on_unimplemented(
     label = "import `pravo_sdk::OrError`, and write `.or_error(\"What failed\")?`; for an \

@@ -67,7 +67,7 @@ fn the_page_lists_exactly_the_codes_in_use() {
     );
 }
 
-/// A renamed code would silently stop matching such a literal.
+/// A comparison with a string literal would silently stop matching if the code were renamed.
 #[test]
 fn no_decision_compares_a_code_with_a_literal() {
     let comparison = r#"(\bcode(?:\.as_str\(\))?(?: [=!]= |, |\.starts_with\(|\.ends_with\()"[a-z]*\.[a-z_-]*")"#;

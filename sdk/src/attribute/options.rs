@@ -32,7 +32,8 @@ pub trait AnyFieldType<T: AttributeValue> {
 
 impl<T: AttributeValue> AnyFieldType<T> for FieldType<T> {}
 
-/// In `u16::from(8080)`, Rust would take the literal for an `i32`, and reject the conversion.
+/// Lets `default = …` take an integer literal for fields of these types. In `u16::from(8080)`, Rust
+/// would take the literal for an `i32`, and reject the conversion.
 macro_rules! integer_defaults {
     ($($type:ty),*) => {$(
         impl FieldType<$type> {

@@ -75,6 +75,7 @@ macro_rules! parsed_attribute {
     };
 }
 
+/// Lets `default = …` take a string for fields of these types.
 macro_rules! string_default {
     ($($type:ty),*) => {$(
         impl FieldType<$type> {

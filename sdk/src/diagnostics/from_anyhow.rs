@@ -21,13 +21,14 @@ impl From<anyhow::Error> for Diagnostics {
             .skip(1)
             .map(|cause| format!("Caused by: {cause}"))
             .collect();
-        let diagnostic = Diagnostic::error(error.to_string(), causes.join("\n"));
+        let mut diagnostic = Diagnostic::error(error.to_string(), causes.join("\n"));
 
         // A context does not change which attribute the error is about.
-        match error.downcast_ref::<Diagnostics>() {
-            Some(Diagnostics(inner)) if inner.len() == 1 => diagnostic.at(inner[0].path.clone()),
-            _ => diagnostic,
+        if let Some(Diagnostics(inner)) = error.downcast_ref::<Diagnostics>()
+            && inner.len() == 1
+        {
+            diagnostic = diagnostic.at(inner[0].path.clone());
         }
-        .into()
+        diagnostic.into()
     }
 }

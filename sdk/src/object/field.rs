@@ -83,6 +83,8 @@ impl Field {
     pub fn new<T: AttributeValue>(name: &'static str) -> Self {
         let attribute = Attribute::new(T::kind());
         let nested = with_implied_defaults(T::nested_fields());
+
+        // Trial conversions show which values the Rust type can represent.
         let check_type: fn(&Value) -> Result<(), Mismatch> = |value| T::from_value(value).map(drop);
         let holds = |value: &Value| check_type(value).is_ok();
         let holds_null = holds(&Value::Null);
@@ -92,6 +94,7 @@ impl Field {
             Some(empty_value(&attribute.value_type(), &nested)).filter(holds)
         };
         let holds_unknown = holds(&Value::Unknown);
+
         let spelling = const {
             match T::SPELLING {
                 Some(of_type) => Some(FieldSpelling {
@@ -101,6 +104,7 @@ impl Field {
                 None => None,
             }
         };
+
         Self {
             name,
             attribute,

@@ -49,7 +49,8 @@ fn each_integer_type_accepts_exactly_its_range() {
     assert_range::<isize>("-2147483648", "2147483647", ["-2147483649", "2147483648"]);
     assert_range::<u64>("0", &u64::MAX.to_string(), ["-1", "18446744073709551616"]);
     assert_range::<u128>("0", &u128::MAX.to_string(), ["-1", "3.5e38"]);
-    let (least, largest) = (i128::MIN.to_string(), i128::MAX.to_string());
+    let least = i128::MIN.to_string();
+    let largest = i128::MAX.to_string();
     assert_range::<i128>(&least, &largest, ["-1.8e38", "1.8e38"]);
 }
 

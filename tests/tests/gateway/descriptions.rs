@@ -7,7 +7,7 @@ use pravo_tests::support::landlock::Restriction;
 use pravo_tests::support::root::Root;
 
 use super::approvals::{declare, probe, root};
-use crate::sandbox::descriptions::{Reader, some_of};
+use crate::sandbox::descriptions::{QuestionReader, some_of};
 
 const VARIABLES: [&str; 2] = ["FRAMEWORK_THEME", "OTHER_THEME"];
 
@@ -54,7 +54,7 @@ fn the_question_predicts_what_a_terraform_provider_can_read_write_and_reach() {
             &hosts.each_ref().map(String::as_str),
         );
         declare(&root, &allow, "");
-        let reader = Reader::of(&root.pravo("init").exits(1));
+        let reader = QuestionReader::of(&root.pravo("init").exits(1));
         root.pravo("init --approve").exits(0);
 
         // A data source fails the plan if its attempt is refused.
@@ -105,7 +105,7 @@ fn the_default_access_to_the_root_is_named_behind_the_gateway() {
         &["hashicorp/archive"],
         &format!("$archive: archive.#Provider & {{$allow: gateway: true}}\n{archive}"),
     );
-    assert!(Reader::of(&root.pravo("init").exits(1)).expects_write("Makefile", true));
+    assert!(QuestionReader::of(&root.pravo("init").exits(1)).expects_write("Makefile", true));
 
     root.pravo("init --approve").exits(0);
     root.pravo("plan").exits(0);

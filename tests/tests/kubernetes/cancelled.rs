@@ -185,11 +185,14 @@ impl<'a> Release<'a> {
         self.cluster.kubectl(&format!(
             "wait -n {namespace} --for=delete job/migrate --timeout=120s"
         ));
-        let has_events = |_| {
+
+        for _ in 0..600 {
             std::thread::sleep(Duration::from_millis(200));
-            self.count_events(reason) == count
-        };
-        assert!((0..600).any(has_events), "no Event says {reason}");
+            if self.count_events(reason) == count {
+                return;
+            }
+        }
+        panic!("no Event says {reason}");
     }
 
     fn count_events(&self, reason: &str) -> usize {

@@ -32,13 +32,15 @@ impl Topics<'_> {
 
     /// Waits until the server has noticed that the definition has or lacks `v1beta1`.
     fn await_beta(&self, is_served: bool) {
-        let has_noticed = |_| {
+        let line = format!("get --raw /apis/{}/v1beta1/topics", self.group);
+        for _ in 0..600 {
             std::thread::sleep(std::time::Duration::from_millis(200));
-            let line = format!("get --raw /apis/{}/v1beta1/topics", self.group);
             let listed = self.cluster.kubectl_command(&line).output();
-            listed.expect("kubectl starts").status.success() == is_served
-        };
-        assert!((0..600).any(has_noticed));
+            if listed.expect("kubectl starts").status.success() == is_served {
+                return;
+            }
+        }
+        panic!("the server has not noticed the change to v1beta1");
     }
 
     /// Applies a Topic as another manager.

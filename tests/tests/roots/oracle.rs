@@ -18,15 +18,18 @@ struct GeneratedRoot {
     /// The names are in the opposite order of the dependencies.
     name: String,
     is_terraform: bool,
+    /// A number that edits raise. It is in the input of `updated` and in the output `fixed`.
     text: u8,
     /// The elements of the output `names`.
     names: Vec<&'static str>,
-    /// Whether those pass through a resource, so that a plan may not know them.
+    /// Whether the `names` pass through a resource, so that a plan may not know them.
     computes_names: bool,
     inputs: Vec<Input>,
 }
 
+/// What a root reads from another root.
 struct Input {
+    /// The index of the root that is read.
     publisher: usize,
     /// The path of the output that is used.
     output: &'static str,

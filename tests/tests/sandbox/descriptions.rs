@@ -1,6 +1,6 @@
 //! The question of `init` says exactly what a provider can do.
 //!
-//! [`Reader`] knows nothing but the text of the question. For generated permissions, its
+//! [`QuestionReader`] knows nothing but the text of the question. For generated permissions, its
 //! predictions are compared with what the provider then achieves.
 
 use std::path::Path;
@@ -12,11 +12,11 @@ use super::*;
 const QUESTION: &str = "Do you approve";
 
 /// Somebody who predicts from the question what a provider can do.
-pub(crate) struct Reader {
+pub(crate) struct QuestionReader {
     lines: Vec<String>,
 }
 
-impl Reader {
+impl QuestionReader {
     /// Reads the question that `init` has asked.
     pub(crate) fn of(init: &Ran) -> Self {
         let (_, question) = init.stderr.split_once(QUESTION).expect(&init.stderr);
@@ -55,22 +55,19 @@ impl Reader {
     }
 
     pub(crate) fn expects_variable(&self, name: &str) -> bool {
+        // After the name of a single variable, a comma starts a remark.
         let single = self
             .after("may read the environment variable ")
-            .map(|rest| rest.split(',').take(1));
+            .filter_map(|rest| rest.split(',').next());
         let several = self
             .after("may read the environment variables ")
-            .map(|rest| rest.split(',').take(usize::MAX));
-        single
-            .chain(several)
-            .flatten()
-            .map(str::trim)
-            .any(|pattern| {
-                pattern == name
-                    || pattern
-                        .strip_suffix('*')
-                        .is_some_and(|prefix| name.starts_with(prefix))
-            })
+            .flat_map(|rest| rest.split(','));
+        single.chain(several).map(str::trim).any(|pattern| {
+            pattern == name
+                || pattern
+                    .strip_suffix('*')
+                    .is_some_and(|prefix| name.starts_with(prefix))
+        })
     }
 
     fn expects_request(&self, request: &str, host: &str, is_plan: bool) -> bool {
@@ -141,7 +138,7 @@ fn generated_allow(random: &mut fastrand::Rng, servers: &[Server]) -> String {
 }
 
 /// Lets the provider try every file and request in one phase, and checks the reader's predictions.
-fn check_phase(probe: &Probe, reader: &Reader, servers: &[Server], is_plan: bool) {
+fn check_phase(probe: &Probe, reader: &QuestionReader, servers: &[Server], is_plan: bool) {
     let mut steps = vec!["write keys/$KEY".to_owned()];
     for file in FILES {
         probe.write(file, "original");
@@ -208,7 +205,7 @@ fn the_question_predicts_what_a_component_can_read_write_and_reach() {
             &mut fastrand::Rng::with_seed(seed),
             &servers,
         ));
-        let reader = Reader::of(&probe.run("init").exits(1));
+        let reader = QuestionReader::of(&probe.run("init").exits(1));
         probe.run(INIT).exits(0);
         check_phase(&probe, &reader, &servers, true);
         check_phase(&probe, &reader, &servers, false);
@@ -239,7 +236,8 @@ fn the_question_predicts_what_a_component_can_read_write_and_reach() {
     assert!(revealed_credentials > 0);
 }
 
-/// The lines of the question about an upgrade from a release with the needs `old` to one with `new`.
+/// Upgrades from a release with the needs `old` to a release with the needs `new`. Returns the run
+/// of `init` that has asked for approval.
 fn upgrade(old: &str, new: &str) -> Ran {
     let probe = Probe::new("");
     probe.release("1.0.0", old);

@@ -22,7 +22,7 @@ const TAKEOVER_ATTEMPTS: usize = 10;
 #[derive(Clone, Copy)]
 pub enum ApplyMode<'a> {
     Create,
-    UpdateRequest { prior: &'a Object },
+    Update { prior: &'a Object },
 }
 
 /// An apply that can only create. The server ignores the resource version of a new object, and no
@@ -75,15 +75,13 @@ fn send(
 
     let mut attempt = || match mode {
         ApplyMode::Create => create_or_adopt(object, &target, context),
-        ApplyMode::UpdateRequest { prior } => {
+        ApplyMode::Update { prior } => {
             update_own(prior, object, &target, context).map_err(replace::with_advice)
         }
     };
     let is_own = |live: &Json| match mode {
         ApplyMode::Create => is_made_by(live, &api.owner),
-        ApplyMode::UpdateRequest { prior } => {
-            is_own_object(live, prior, &OwnershipClaim::load(context))
-        }
+        ApplyMode::Update { prior } => is_own_object(live, prior, &OwnershipClaim::load(context)),
     };
     let mut outcome = attempt();
     if let Err(error) = &outcome

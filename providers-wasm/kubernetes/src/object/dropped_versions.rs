@@ -17,7 +17,7 @@ use crate::kind::Kind;
 /// How often to try the repair while others keep changing the object.
 const REPAIR_ATTEMPTS: usize = 10;
 
-/// The server keeps one entry for each combination of these.
+/// The server keeps one entry of `managedFields` for each combination of these fields.
 const ENTRY_KEY: [&str; 4] = ["manager", "operation", "subresource", "apiVersion"];
 
 /// Whether a dropped version is among the possible causes of an error.
@@ -73,12 +73,13 @@ fn unserved<'j>(live: &'j Json, target: &ObjectTarget, api: &Api) -> Result<BTre
     if target.kind.definition().is_none() {
         return Ok(unserved);
     }
-    let others: BTreeSet<_> = entries(live)
+
+    let other_versions: BTreeSet<_> = entries(live)
         .iter()
         .filter_map(|entry| entry["apiVersion"].as_str())
         .filter(|version| *version != target.kind.api_version)
         .collect();
-    for version in others {
+    for version in other_versions {
         let in_that_version = ObjectTarget {
             kind: Kind {
                 api_version: version.to_owned(),

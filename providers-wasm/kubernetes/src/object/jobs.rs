@@ -130,7 +130,7 @@ fn replace_if_needed(plan: &mut Plan<Object>, context: &Context) -> Result<()> {
         },
     };
 
-    // Waiting again cannot succeed.
+    // Waiting again cannot succeed for a Job that has failed or was deleted too early.
     let (what, detail) = match outcome {
         JobOutcome::NotReady(NotReady::Failed(state)) => (
             "has failed",
@@ -217,9 +217,13 @@ pub fn update_record(
 
 /// Whether a Job that still exists has to be written or awaited like any other object.
 fn needs_apply(live: &Json, prior: &Object, wait: &WaitConditions, claim: &OwnershipClaim) -> bool {
+    if is_removing_itself(live) {
+        return false;
+    }
+
     let has_own_mark = claim.migration == Migration::Done && claim.previous_mark.is_none();
     let is_done = live["metadata"]["uid"].as_str() == prior.uid()
         && is_true(live, "Complete")
         && wait.check(live).is_ok();
-    !(is_removing_itself(live) || is_done && has_own_mark)
+    !is_done || !has_own_mark
 }

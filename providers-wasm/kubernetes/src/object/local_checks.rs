@@ -33,6 +33,7 @@ pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
     let Some(api) = plans.first().map(|(_, context)| context.configuration) else {
         return;
     };
+
     // The host plans the new object of a replacement in a call of its own.
     plans.retain(|(plan, _)| plan.replace.is_empty() && !plan.diagnostics.has_errors());
 
@@ -63,7 +64,8 @@ pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
     }
 }
 
-/// Only a plan that was denied its dry run leaves the conflicts unknown.
+/// Whether the user may not write the object. Only a plan that was denied its dry run leaves the
+/// conflicts unknown.
 fn is_read_only(plan: &Plan<Object>) -> bool {
     plan.planned.conflicts.is_unknown()
 }
@@ -356,11 +358,13 @@ impl<'a> LocalUpdate<'a> {
     }
 }
 
+/// The amount of a quantity such as `1Gi`, or `None` for any other value.
 fn amount(value: &Json) -> Option<i128> {
     quantity::parse(&Value::from_json(value).ok()?)
 }
 
-/// The server does not give a manager the keys of `data` that it made from its `stringData`.
+/// Whether `path` is a key of a Secret's `data` that `manager` wrote as `stringData`. The server
+/// leaves such a key without an owner, so changing its value is no conflict.
 fn is_from_string_data(manager: &FieldManager, path: &[&str]) -> bool {
     matches!(path, ["f:data", key] if manager.fields.follow(&["f:stringData", *key]).is_member())
 }

@@ -438,11 +438,7 @@ impl Resource for Object {
         if let Some(updated) = finished_job {
             return Ok(updated);
         }
-        apply::run(
-            planned,
-            apply::ApplyMode::UpdateRequest { prior: &prior },
-            context,
-        )
+        apply::run(planned, apply::ApplyMode::Update { prior: &prior }, context)
     }
 
     fn delete(recorded: Self, context: &Context) -> Result<()> {

@@ -101,10 +101,12 @@ pub fn for_refusal(
         Some(fields) if prior.manifest != planned.manifest => fields,
         _ => return Err(Error::Status(refusal.clone())),
     };
+
     let declined = |reason: &str| Error::Other(format!("{refusal}\n{reason}\n{REPLACE_ANYWAY}"));
     if holds_data(prior) {
         return Err(declined(HOLDS_DATA));
     }
+
     match try_copy(planned, api)
         .or_else(|error| stand_ins.without_blamed(error).map_or(Ok(()), Err))
     {
@@ -120,6 +122,7 @@ pub fn for_refusal(
         }
         outcome => outcome?,
     }
+
     if is_custom(prior) {
         return Err(declined(
             "pravo cannot tell what the operator of a custom resource deletes along with it.",

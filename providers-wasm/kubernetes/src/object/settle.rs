@@ -115,6 +115,7 @@ pub fn note_killed_update(recorded: &Object, live: &Json, context: &Context) -> 
     Ok(())
 }
 
+/// The resource's `wait`, or no conditions if it has none.
 pub fn awaited(object: &Object) -> WaitConditions {
     object.wait.known().cloned().unwrap_or_default()
 }

@@ -106,7 +106,7 @@ pub struct Conditions {
 pub enum Trouble {
     Kill(u32),
     PowerCut(u32),
-    /// Two of these are a first and a second interrupt, even at the same moment.
+    /// Each `Interrupt` counts, so two at the same moment are a first and a second interrupt.
     Interrupt(u32),
     FailRead(u32),
     FailWrite(u32, Fault),

@@ -27,7 +27,8 @@ use crate::log::transcript::Show;
 use crate::provider::schema::Profile;
 use crate::world::{Shared, World};
 
-/// How long a call pauses once the run is interrupted, so that the engine reacts while it is running.
+/// How long a call pauses once the run is interrupted, so that the engine reacts before the call
+/// ends.
 const PAUSE_AFTER_INTERRUPT: Duration = Duration::from_secs(3);
 
 #[async_trait]

@@ -1,7 +1,8 @@
-//! Makes one slip in a program that has been applied, and checks that no resource vanishes silently.
+//! Checks that no resource vanishes silently after a small mistake in an applied program.
 //!
-//! Each seed gives one mutant. Its plan must be refused, delete nothing, or explain every deletion
-//! with a reason that leads to the slip. `trail` defines what that means.
+//! A slip is such a mistake, for example a misspelt name, and a mutant is the program with one
+//! slip. Each seed gives one mutant. Its plan must be refused, delete nothing, or explain every
+//! deletion with a reason that leads to the slip. `trail` defines which reasons do.
 
 mod programs;
 mod slips;
@@ -19,12 +20,12 @@ use serde_json::Value;
 
 use self::programs::Program;
 use self::slips::{Slip, SlipKind};
-use self::trail::{Lead, Trail};
+use self::trail::{Lead, SlipTrail};
 
 /// This many consecutive seeds share one program, which is applied only once.
 const MUTANTS_PER_PROGRAM: u64 = 10;
 
-/// What becomes of a mutant.
+/// What becomes of a mutant. If a plan has several changes, the greatest of their outcomes counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Outcome {
     RefusedLikeCueVet,
@@ -35,12 +36,21 @@ enum Outcome {
     /// Every deletion leads to the slip. This is the weakest of their leads.
     Explained(Lead),
     /// The slip is in a package clause, and the plan deletes nothing. Unlike `cue vet`, releases of
-    /// pravo accept a root without a package, and a sole package that is not named as its directory.
+    /// pravo accept a root without a package, and a sole package that is not named as its
+    /// directory.
     ToleratedPackageClause,
-    /// The remaining outcomes are failures.
     Unexplained,
     AcceptedAgainstCueVet,
     Crashed,
+}
+
+impl Outcome {
+    fn is_failure(self) -> bool {
+        matches!(
+            self,
+            Self::Unexplained | Self::AcceptedAgainstCueVet | Self::Crashed
+        )
+    }
 }
 
 /// An outcome, and the output that shows it.
@@ -81,7 +91,7 @@ fn check_mutants(default_seeds: Range<u64>, cue: Option<&Path>) {
         for &seed in batch {
             let slip = slips::choose(&program, seed);
             let Verdict { outcome, evidence } = root.try_slip(&slip);
-            if outcome >= Outcome::Unexplained {
+            if outcome.is_failure() {
                 println!("Seed {seed}, in {}: {outcome:?}", program.name);
                 println!("{slip}\n{evidence}\n{}", program.listing());
             }
@@ -90,7 +100,7 @@ fn check_mutants(default_seeds: Range<u64>, cue: Option<&Path>) {
     }
 
     tally.print();
-    let failures = tally.count(|outcome| outcome >= Outcome::Unexplained);
+    let failures = tally.count(Outcome::is_failure);
     assert_eq!(failures, 0, "some mutants have failed; see above");
 
     // The test proves little if hardly any slip gets as far as deleting something.
@@ -191,7 +201,7 @@ impl<'a> AppliedRoot<'a> {
                 evidence: plan.stderr,
             };
         }
-        judge_deletions(&document, &Trail::new(self.program, slip))
+        judge_deletions(&document, &SlipTrail::new(self.program, slip))
     }
 
     fn is_harmless_package_clause(&self, slip: &Slip, plan: &Value) -> bool {
@@ -201,7 +211,7 @@ impl<'a> AppliedRoot<'a> {
     }
 }
 
-fn judge_deletions(plan: &Value, trail: &Trail) -> Verdict {
+fn judge_deletions(plan: &Value, trail: &SlipTrail) -> Verdict {
     let mut outcome = Outcome::NoDeletion;
     let mut evidence = String::new();
     for change in plan["changes"].as_array().unwrap() {

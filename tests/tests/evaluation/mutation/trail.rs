@@ -1,7 +1,8 @@
 //! Decides whether the reason for a deletion leads its reader to a slip.
 //!
-//! Only what the reader sees counts: a place must be printed as `file:line` in the text of its step.
-//! A place that merely spans the slip, such as that of a large struct around it, does not count.
+//! Only what the reader sees counts: a place must be printed as `file:line` in the text of its
+//! step. A place that merely spans the slip, such as that of a large struct around the slip, does
+//! not count.
 
 use std::fmt;
 use std::ops::Range;
@@ -17,20 +18,20 @@ use super::slips::{Slip, SlipKind};
 /// The ways in which a reason can lead to a slip, from the most direct one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Lead {
-    /// It names the slipped line.
+    /// The reason names the slipped line.
     SlippedLine,
-    /// It names a declaration of the innermost field around the slip that the mutant still has. If
-    /// the slip has removed or renamed a member of a struct or a list, it may also name the line
-    /// that opens that struct or list.
+    /// The reason names a declaration of the innermost field around the slip that the mutant still
+    /// has. If the slip has removed or renamed a member of a struct or a list, the reason may also
+    /// name the line that opens that struct or list.
     Owner,
-    /// It says that nothing declares the resource, and the slip has removed or renamed the field of
-    /// that resource or of a group around it.
+    /// The reason says that nothing declares the resource, and the slip has removed or renamed the
+    /// field of that resource or of a group around it.
     Undeclared,
 }
 
 /// One step of an explanation in a plan's JSON.
 #[derive(Deserialize)]
-pub struct Step {
+pub struct ExplanationStep {
     depth: usize,
     kind: String,
     text: String,
@@ -56,7 +57,7 @@ struct WrittenField {
 }
 
 /// What a reason may name in order to lead to one slip.
-pub struct Trail {
+pub struct SlipTrail {
     slipped_line: Line,
     owner_lines: Vec<Line>,
     /// The fields that the slip has removed or renamed.
@@ -64,27 +65,27 @@ pub struct Trail {
 }
 
 /// The steps that explain a change, which are none if it has no explanation.
-pub fn steps_of(plan: &Value, change: &Value) -> Vec<Step> {
+pub fn steps_of(plan: &Value, change: &Value) -> Vec<ExplanationStep> {
     let Some(position) = change["explanation"].as_u64() else {
         return Vec::new();
     };
     serde_json::from_value(plan["explanations"][position as usize]["steps"].clone()).unwrap()
 }
 
-impl fmt::Display for Step {
+impl fmt::Display for ExplanationStep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}{}", "  ".repeat(self.depth + 1), self.text)
     }
 }
 
-impl Step {
+impl ExplanationStep {
     fn names(&self, line: &Line) -> bool {
         let printed = format!("{}:{}", line.file, line.line);
         self.places.contains(line) && self.text.contains(&printed)
     }
 }
 
-impl Trail {
+impl SlipTrail {
     pub fn new(program: &Program, slip: &Slip) -> Self {
         let slipped_line = Line {
             file: slip.file.clone(),
@@ -109,7 +110,7 @@ impl Trail {
         }
     }
 
-    pub fn lead(&self, address: &str, steps: &[Step]) -> Option<Lead> {
+    pub fn lead(&self, address: &str, steps: &[ExplanationStep]) -> Option<Lead> {
         let is_named = |line: &Line| steps.iter().any(|step| step.names(line));
         if is_named(&self.slipped_line) {
             return Some(Lead::SlippedLine);
@@ -261,11 +262,11 @@ fn only_the_slipped_line_and_its_owner_are_leads() {
         range: start..start + "\t\tbackups: true".len(),
         replacement: String::new(),
     };
-    let trail = Trail::new(&program, &slip);
+    let trail = SlipTrail::new(&program, &slip);
 
     let lead = |address: &str, line: usize| {
         let file = slip.file.clone();
-        let step = Step {
+        let step = ExplanationStep {
             depth: 0,
             kind: "undeclared".to_owned(),
             text: format!("{file}:{line}"),

@@ -115,7 +115,8 @@ fn apply_as_advised(root: &Root) -> usize {
 #[test]
 fn a_list_holds_wherever_the_address_is_and_whatever_is_advised() {
     let Some(consul) = start() else { return };
-    let (url, example) = (consul.url(), manual_example());
+    let url = consul.url();
+    let example = manual_example();
     let bare = url.trim_start_matches("http://");
     let host = r#"{setting: "address", env: "CONSUL_HTTP_ADDR"}"#;
     let incomplete = example

@@ -175,6 +175,7 @@ fn lost_fields(
     let all = managers(live);
     let applied = last_applied(live);
     let body = body(&new.manifest, &claim.mark).ok()?;
+
     let is_other = |manager: &&FieldManager| {
         !manager.is(claim.manager())
             && !claim.inherits_from(manager, &all)
@@ -195,6 +196,7 @@ fn lost_fields(
         .filter(is_other)
         .filter_map(line)
         .collect();
+
     let detail = new.redact(&format!(
         "{}\nTo keep them, add them to the manifest.",
         lines.join("\n")

@@ -120,7 +120,8 @@ pub fn events_by_name(id: &ObjectId, api: &Api) -> Result<Vec<Json>> {
     events(&selector, id, api)
 }
 
-/// Events outlive their object, by default for an hour.
+/// Lists the Events that match a field `selector` in the namespace of `job`. Events outlive their
+/// object, by default for an hour.
 fn events(selector: &str, job: &ObjectId, api: &Api) -> Result<Vec<Json>> {
     let kind = api.kind("v1", "Event")?;
     api.list(&kind, job.namespace.as_deref(), "", selector)
