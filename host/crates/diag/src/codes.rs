@@ -1,8 +1,8 @@
 //! The codes of the diagnostics that pravo's own code looks for.
 //!
-//! The code that reports such a diagnostic and the code that recognises it use the same constant, so
-//! that the two cannot drift apart. A code that is only shown to users stays a literal where it is
-//! reported. `docs/reference/errors.md` lists all codes.
+//! The code that reports such a diagnostic and the code that recognises it use the same constant,
+//! so that the two cannot drift apart. A code that is only shown to users stays a literal where it
+//! is reported. `docs/reference/errors.md` lists all codes.
 
 /// A value depends on itself.
 pub const CUE_CYCLE: &str = "cue.cycle";

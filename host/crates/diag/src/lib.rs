@@ -4,9 +4,9 @@
 //! Error codes are for users and tools; each crate has its own enums for control flow. This crate
 //! knows nothing about CUE or providers.
 //!
-//! No decision depends on the wording of a diagnostic. Code looks at its code, through the constants
-//! in `codes`, and at its path and spans. It compares messages only to avoid printing one twice, or
-//! with a constant that the message was built from.
+//! No decision depends on the wording of a diagnostic. pravo looks at a diagnostic's code, through
+//! the constants in `codes`, and at its path and spans. It compares messages only to avoid printing
+//! one twice, or with a constant that the message was built from.
 
 #[doc(hidden)]
 pub mod codes;

@@ -57,11 +57,11 @@ pub struct Explanation {
 pub struct ReasonStep {
     /// A step explains the nearest earlier one with a smaller depth.
     pub depth: u8,
-    /// What it is about.
+    /// What the step is about.
     pub kind: StepKind,
     /// A clause without a capital letter or a full stop.
     pub text: String,
-    /// The places that it is about, the most important first.
+    /// The places that the step is about, the most important first.
     pub places: Vec<CodePlace>,
 }
 
@@ -110,9 +110,9 @@ pub struct CodePlace {
 /// The reason that Terraform gives for a deletion.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TerraformReason {
-    /// The `action_reason` in its JSON.
+    /// The `action_reason` in Terraform's JSON.
     pub action_reason: String,
-    /// The words after "because" in its text.
+    /// The words after "because" in Terraform's text.
     pub text: String,
 }
 
@@ -246,7 +246,7 @@ impl LastWords {
         }
     }
 
-    /// ` a, b or c`
+    /// The words as the end of a step's text, with a leading space: ` a, b or c`.
     fn ending(&self) -> String {
         match self.listed.as_slice() {
             [] => String::new(),

@@ -42,8 +42,8 @@ pub(crate) fn explanation() -> String {
     )
 }
 
-/// Links the interfaces with which every use of the network begins once more, so that a call of them
-/// is noted. They still give the same results.
+/// Links WASI's interfaces for creating sockets and looking up names a second time, with a wrapper
+/// that notes each call. Every use of the network begins there. The results stay the same.
 pub(crate) fn note_attempts(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
     fn noting_attempt(guest: &mut Guest) -> WasiSocketsCtxView<'_> {
         guest.call.has_tried_socket = true;
@@ -55,7 +55,7 @@ pub(crate) fn note_attempts(linker: &mut Linker<Guest>) -> wasmtime::Result<()> 
 }
 
 /// Adds the explanation to the errors in a guest's answer, if the guest has tried a socket.
-pub(crate) fn explained<T: Answer>(mut answer: T, guest: &Guest) -> T {
+pub(crate) fn explained<T: GuestAnswer>(mut answer: T, guest: &Guest) -> T {
     if guest.call.has_tried_socket {
         answer.for_each_diagnostic(&mut |diagnostic| {
             if diagnostic.severity == types::Severity::Error {
@@ -68,17 +68,17 @@ pub(crate) fn explained<T: Answer>(mut answer: T, guest: &Guest) -> T {
 }
 
 /// What a function of the guest returns.
-pub(crate) trait Answer {
+pub(crate) trait GuestAnswer {
     fn for_each_diagnostic(&mut self, change: &mut dyn FnMut(&mut types::Diagnostic));
 }
 
-impl Answer for types::Diagnostic {
+impl GuestAnswer for types::Diagnostic {
     fn for_each_diagnostic(&mut self, change: &mut dyn FnMut(&mut types::Diagnostic)) {
         change(self);
     }
 }
 
-impl<T: Answer> Answer for Vec<T> {
+impl<T: GuestAnswer> GuestAnswer for Vec<T> {
     fn for_each_diagnostic(&mut self, change: &mut dyn FnMut(&mut types::Diagnostic)) {
         for answer in self {
             answer.for_each_diagnostic(change);
@@ -88,7 +88,7 @@ impl<T: Answer> Answer for Vec<T> {
 
 macro_rules! answers_with_diagnostics {
     ($($type:ty),*) => {$(
-        impl Answer for $type {
+        impl GuestAnswer for $type {
             fn for_each_diagnostic(&mut self, change: &mut dyn FnMut(&mut types::Diagnostic)) {
                 self.diagnostics.for_each_diagnostic(change);
             }

@@ -335,19 +335,19 @@ impl ProviderPool {
         record: &Record,
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Result<(), Failed> {
-        let current = record.current_location().map(|recorded| {
-            (
+        let mut checks: Vec<(&Location, LocationCheck)> = Vec::new();
+        if let Some(recorded) = record.current_location() {
+            checks.push((
                 recorded,
                 ProviderSite::check_with_any_login as LocationCheck,
-            )
-        });
-        let deposed = record.deposed.iter().filter_map(|old| {
-            Some((
-                old.object.handle.location()?,
-                ProviderSite::check as LocationCheck,
-            ))
-        });
-        let checks: Vec<_> = current.into_iter().chain(deposed).collect();
+            ));
+        }
+        for old in &record.deposed {
+            if let Some(recorded) = old.object.handle.location() {
+                checks.push((recorded, ProviderSite::check as LocationCheck));
+            }
+        }
+
         for (recorded, check) in checks {
             if let Some(mismatch) = self.mismatch_by(check, slot, recorded, diagnostics).await? {
                 diagnostics.push(mismatch.about(&record.address));
@@ -358,7 +358,7 @@ impl ProviderPool {
     }
 
     /// How the provider's login differs from that of a record's current object, unless the accounts
-    /// settle where that is. The provider is started only if the logins differ.
+    /// settle where the object is. The provider is started only if the logins differ.
     pub(crate) async fn login_change(
         &self,
         slot: &ProviderSlot,

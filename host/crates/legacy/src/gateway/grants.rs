@@ -54,13 +54,13 @@ pub(super) fn needs(
     Ok(needs)
 }
 
-/// Gives the login to a cluster the exec plugin and the proxy that an approval of the same login
-/// has. Earlier releases pinned those for the user's own kubeconfig too, and their lock files must
-/// stay valid as they are.
+/// Copies the exec plugin and the proxy from the approval of a cluster's login into the need for
+/// the same login. Earlier releases pinned both settings for the user's own kubeconfig too, and
+/// their lock files must stay valid as they are.
 pub(super) fn as_approved_before(service_needs: Needs, approved: &Grants) -> Needs {
     let net = service_needs.net.iter().map(|host| {
         let earlier = approved.net.iter().filter(|one| one.includes(host));
-        // An approval without those settings needs no help, so it is preferred.
+        // An approval without these settings matches the need as it is, and so is preferred.
         earlier
             .filter_map(|one| with_plugin_and_proxy_of(host, one))
             .min_by_key(|one| {

@@ -121,6 +121,8 @@ pub fn location_overrides(
         .flat_map(|(_, overrides)| overrides.iter().copied())
         .filter(|location_override| location_override.attribute().is_none_or(is_configurable))
         .collect();
+
+    // Of two adjacent overrides for the same part, only the first counts.
     overrides.dedup_by_key(|&mut (Attribute(part) | Global(part))| part);
     overrides
 }

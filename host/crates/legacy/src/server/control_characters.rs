@@ -30,10 +30,11 @@ impl AcceptedStrings {
         }
     }
 
-    /// The warning for the first attribute of `object` that has any other such string.
+    /// The warning for the first attribute of `object` that has a string with control characters
+    /// which has not been accepted.
     pub(super) fn warning(&self, object: &Value) -> Option<ProviderDiagnostic> {
         let mut attributes = object.as_map()?.iter();
-        let (name, _) = attributes.find(|(_, value)| self.has_other_string(value))?;
+        let (name, _) = attributes.find(|(_, value)| self.has_unaccepted_string(value))?;
         Some(ProviderDiagnostic {
             error: false,
             summary: format!(
@@ -47,11 +48,13 @@ impl AcceptedStrings {
         })
     }
 
-    fn has_other_string(&self, value: &Value) -> bool {
+    fn has_unaccepted_string(&self, value: &Value) -> bool {
         match value {
             Value::String(text) => has_control_characters(text) && !self.0.contains(text),
-            Value::List(elements) => elements.iter().any(|one| self.has_other_string(one)),
-            Value::Map(entries) => entries.iter().any(|(_, one)| self.has_other_string(one)),
+            Value::List(elements) => elements.iter().any(|one| self.has_unaccepted_string(one)),
+            Value::Map(entries) => entries
+                .iter()
+                .any(|(_, one)| self.has_unaccepted_string(one)),
             _ => false,
         }
     }

@@ -121,16 +121,16 @@ impl Report {
 
         // A provider is also started without a configuration, for example to validate. Such a part
         // is kept only if it has events, or if nothing else shows that this code has run.
-        let says_more =
+        let was_used =
             |part: &ProviderActivity| !part.instances.is_empty() || !part.events.is_empty();
         let code =
             |part: &ProviderActivity| (part.provider.package.clone(), part.provider.hash.clone());
         let shown: BTreeSet<_> = providers
             .values()
-            .filter(|part| says_more(part))
+            .filter(|part| was_used(part))
             .map(code)
             .collect();
-        providers.retain(|_, part| says_more(part) || !shown.contains(&code(part)));
+        providers.retain(|_, part| was_used(part) || !shown.contains(&code(part)));
         Self {
             providers: providers.into_values().collect(),
         }

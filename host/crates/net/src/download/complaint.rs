@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::is_transient;
 use crate::login::Refusal;
 
-/// The most characters that are shown.
+/// The most bytes of a complaint that are shown.
 const MAX_SHOWN: usize = 400;
 
 /// A server's own explanation of an error, on one line. It is displayed as the end of a sentence,

@@ -1,8 +1,9 @@
 //! Tells the user's own kubeconfig from one that the code of a root chooses or contains.
 //!
-//! How a user reaches a cluster and logs in differs between machines, so the lock file pins only
-//! the server and its authority of such a file. In any other file, the exec plugin and the proxy
-//! are pinned too, because a change of code could otherwise run a program or redirect a login.
+//! How a user reaches a cluster and logs in differs between machines, so for the user's own file
+//! the lock file pins only the server and its certificate authority. For any other file, the exec
+//! plugin and the proxy are pinned too, because a change of code could otherwise run a program or
+//! redirect a login.
 
 use std::path::{Path, PathBuf};
 
@@ -20,8 +21,8 @@ const VARIABLES: [&str; 4] = [
 ];
 
 impl KubeContext {
-    /// Whether all its files are at the default path or named by an environment variable, and
-    /// neither they nor the plugin's program are in the repository of `root`.
+    /// Whether all files of this context are at the default path or named by an environment
+    /// variable, and neither the files nor the plugin's program are in the repository of `root`.
     pub(super) fn is_users_own(&self, root: &Path, environment: &Environment) -> bool {
         let named = VARIABLES
             .iter()

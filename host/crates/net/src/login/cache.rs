@@ -12,7 +12,7 @@ use tracing::instrument::WithSubscriber as _;
 use tracing::subscriber::NoSubscriber;
 
 use super::LoginFailure;
-use super::progress::{PROGRESS, Progress};
+use super::progress::{PROGRESS, TransferProgress};
 use crate::credential::stopwatch::Stopwatch;
 
 /// How long before their expiry credentials are renewed.
@@ -34,7 +34,7 @@ tokio::task_local! {
 /// or transfers a large body.
 pub async fn timeout<T>(limit: Duration, request: impl Future<Output = T>) -> Option<T> {
     let stopwatch = Arc::new(Stopwatch::default());
-    let progress = Arc::new(Progress::new());
+    let progress = Arc::new(TransferProgress::new());
     let request = PROGRESS.scope(progress.clone(), request);
     let mut request = std::pin::pin!(WAITING.scope(stopwatch.clone(), request));
 

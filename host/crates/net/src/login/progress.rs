@@ -24,20 +24,20 @@ const ASSUMED_RATE: u64 = 64 << 10;
 
 tokio::task_local! {
     /// The progress of the request that this task is waiting for.
-    pub(super) static PROGRESS: Arc<Progress>;
+    pub(super) static PROGRESS: Arc<TransferProgress>;
 }
 
 /// The time that a request has earned by transferring bytes.
-pub(super) struct Progress(Mutex<EarnedTime>);
+pub(super) struct TransferProgress(Mutex<EarnedTime>);
 
 struct EarnedTime {
     /// The moment from which the time limit counts. Transfers move this moment forward.
     limit_starts: Instant,
-    /// How far `limit_starts` has moved since [`Progress::take_earned`] was last called.
+    /// How far `limit_starts` has moved since [`TransferProgress::take_earned`] was last called.
     unused: Duration,
 }
 
-impl Progress {
+impl TransferProgress {
     pub(super) fn new() -> Self {
         Self(Mutex::new(EarnedTime {
             limit_starts: Instant::now(),
@@ -89,7 +89,7 @@ impl Progress {
 #[doc(hidden)]
 pub fn allow_time_for_upload(bytes: usize) {
     if bytes > SMALL_BODY
-        && let Some(progress) = Progress::current()
+        && let Some(progress) = TransferProgress::current()
     {
         let time = time_for(bytes, ASSUMED_RATE);
         progress.earn(time, time);
@@ -113,7 +113,9 @@ mod tests {
 
     /// Uploads a body with a pause after each piece.
     async fn upload(size: usize, pause: Duration) {
-        let pieces = Progress::current().unwrap().upload(vec![0; size].into());
+        let pieces = TransferProgress::current()
+            .unwrap()
+            .upload(vec![0; size].into());
         pieces.for_each(|_| sleep(pause)).await;
     }
 
@@ -121,7 +123,7 @@ mod tests {
     async fn download(bytes: usize, seconds: u32) {
         for _ in 0..seconds {
             sleep(SECOND).await;
-            Progress::current().unwrap().received(bytes);
+            TransferProgress::current().unwrap().received(bytes);
         }
     }
 

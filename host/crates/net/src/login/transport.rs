@@ -20,7 +20,7 @@ use reqwest::redirect::{Action, Attempt, Policy};
 use url::Url;
 
 use super::network::Network;
-use super::progress::{Progress, SMALL_BODY};
+use super::progress::{SMALL_BODY, TransferProgress};
 use super::{LoginFailure, root_cause};
 
 pub const UNKNOWN_AUTHORITY: &str = "Check the server's certificate. To trust your own \
@@ -115,7 +115,7 @@ async fn send_observed(
     client: &reqwest::Client,
     request: HttpRequest,
 ) -> Result<HttpResponse, HttpError> {
-    let Some(progress) = Progress::current() else {
+    let Some(progress) = TransferProgress::current() else {
         return HttpService::call(client, request).await;
     };
 

@@ -327,8 +327,8 @@ impl<'p> SignaturePolicy<'p> {
         }
     }
 
-    /// Whether the user's configuration accepts a signer. If signatures are required, the pin in the
-    /// lock file is not enough, so that removing a signer from the configuration revokes it.
+    /// Whether the user's configuration accepts a signer. If signatures are required, the pin in
+    /// the lock file is not enough, so that removing a signer from the configuration revokes it.
     fn is_allowed(&self, signer: &Signer) -> bool {
         !self.is_enforced()
             || self

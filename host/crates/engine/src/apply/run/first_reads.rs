@@ -1,8 +1,8 @@
 //! Reads the objects that pravo has never read, after the steps of a saved plan.
 //!
-//! An apply that makes its own plan reads them while planning. A saved plan has skipped them, and
-//! must be applied as it was reviewed. So this changes no object. It confirms the records that turn
-//! out to be right, and leaves the others to the next plan.
+//! An apply that makes its own plan reads these objects while planning. A saved plan has skipped
+//! them, and must be applied as it was reviewed. So this module changes no object. It confirms the
+//! records that turn out to be right, and leaves the other records to the next plan.
 
 use std::sync::Arc;
 
@@ -50,7 +50,7 @@ impl Applier<'_> {
         let request = self.request;
         let never_read = &request.plan.content.never_read;
         let context = Arc::clone(&self.context);
-        // After a failure or an interrupt, the apply that finishes the work reads them.
+        // After a failure or an interrupt, the apply that finishes the work reads the objects.
         if !never_read.is_due || context.turns.is_ending() || !self.applied.errors.is_empty() {
             return Ok(());
         }

@@ -13,10 +13,10 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct NeverRead {
     pub(crate) addresses: BTreeSet<Address>,
-    /// Whether the apply reads them after its steps. That of a partial plan does not.
+    /// Whether the apply reads the objects after its steps. The apply of a partial plan does not.
     pub(crate) is_due: bool,
-    /// Where their provider instances pointed during the plan. The records have no locations, so
-    /// nothing else could keep the apply from reading namesakes in another account.
+    /// Where the objects' provider instances pointed during the plan. The records have no
+    /// locations, so nothing else could keep the apply from reading namesakes in another account.
     pub(crate) locations: BTreeMap<Address, Location>,
 }
 

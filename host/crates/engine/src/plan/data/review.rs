@@ -81,7 +81,7 @@ impl Plan {
             let ledger = Ledger::read(state, TransactionId(transaction.id))?;
             let is_harmless = ledger.and_then(|ledger| ledger.code).is_some_and(|code| {
                 let is_attempt = code.digest == own_code && transaction.command == command;
-                is_attempt || code.is_empty && !self.destroys_something()
+                is_attempt || (code.is_empty && !self.destroys_something())
             });
             if !is_harmless {
                 return Ok(Some(transaction.id));
@@ -147,8 +147,8 @@ enum Precision {
 
 /// Whether `change` does no more than the change that was `shown` for its address.
 fn is_within(change: &ResourceChange, shown: &ResourceChange, precision: Precision) -> bool {
-    let has_other_origin = change.previous.is_some() && change.previous != shown.previous
-        || change.import.is_some() && change.import != shown.import;
+    let has_other_origin = (change.previous.is_some() && change.previous != shown.previous)
+        || (change.import.is_some() && change.import != shown.import);
     if has_other_origin || change.type_name != shown.type_name {
         return false;
     }
@@ -276,16 +276,19 @@ fn values_beyond<'a>(
     changes: &'a [PublishedChange],
     shown: &'a [PublishedChange],
 ) -> impl Iterator<Item = &'a str> {
-    let was_shown = |change: &PublishedChange| {
-        shown.iter().any(|shown| {
-            let has_unknown_names = shown.name == PUBLISH;
-            has_unknown_names
-                || shown.name == change.name
-                    && fits(&shown.after, &change.after, Precision::Complete)
-        })
-    };
-    let beyond = changes.iter().filter(move |change| !was_shown(change));
-    beyond.map(|change| change.name.as_str())
+    changes
+        .iter()
+        .filter(move |change| !was_output_shown(change, shown))
+        .map(|change| change.name.as_str())
+}
+
+/// Whether `change` agrees with any of the changes of outputs that were `shown`.
+fn was_output_shown(change: &PublishedChange, shown: &[PublishedChange]) -> bool {
+    shown.iter().any(|shown| {
+        let has_unknown_names = shown.name == PUBLISH;
+        has_unknown_names
+            || (shown.name == change.name && fits(&shown.after, &change.after, Precision::Complete))
+    })
 }
 
 #[cfg(test)]

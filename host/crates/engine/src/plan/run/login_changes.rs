@@ -40,6 +40,7 @@ type StartedProviders = HashMap<Address, Arc<RunningProvider>>;
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct LoginChange {
     instance: Address,
+    /// One line for each setting in which the logins differ.
     lines: String,
 }
 
@@ -73,6 +74,8 @@ pub(super) async fn check(
     let Planner {
         draft, dispatcher, ..
     } = planner;
+
+    // An instance that is already known to point elsewhere needs no further evidence.
     let mut started = dispatcher.instances.started(&dispatcher.pool);
     for (id, _) in &draft.report.displaced {
         if let Some(instance) = &draft.graph.node(*id).instance {
@@ -100,6 +103,7 @@ pub(super) async fn check(
             continue;
         };
 
+        // Samples of the objects that the plan has not read may confirm or refute the login.
         let mut mismatch = None;
         records
             .unread
@@ -159,7 +163,9 @@ fn affected_records(
         };
         match &node.login {
             RecordedLogin::NotCompared => {}
-            RecordedLogin::Same => _ = with_same_login.insert(instance),
+            RecordedLogin::Same => {
+                with_same_login.insert(instance);
+            }
             RecordedLogin::Other(read) => {
                 with_other_login.insert(instance);
                 let change = LoginChange {
@@ -175,6 +181,7 @@ fn affected_records(
         }
     }
 
+    // For the nodes that no provider has looked at, the login has to be taken from the record.
     let has_new_objects = draft.graph.iter().any(|(_, node)| is_new(node));
     let unread = draft.graph.iter().filter(|(_, node)| {
         has_object(node)
@@ -194,6 +201,7 @@ fn affected_records(
         if !is_relevant {
             continue;
         }
+
         let Some(record) = load(draft, id)? else {
             continue;
         };
@@ -213,7 +221,9 @@ fn affected_records(
         }
 
         match provider.site.login_change(recorded) {
-            None => _ = with_same_login.insert(instance),
+            None => {
+                with_same_login.insert(instance);
+            }
             Some(lines) => {
                 with_other_login.insert(instance);
                 let instance = instance.clone();

@@ -21,11 +21,12 @@ pub(super) struct LoginDifferences {
 impl LoginDifferences {
     pub(super) fn between(recorded: &Location, current: &Location) -> Self {
         let mut found = Self::default();
-        let accounts = accounts_to_compare(recorded, current);
-        if let Some([then, now]) = accounts {
-            found
-                .places
-                .extend(difference(ACCOUNT, Some(then), Some(now)));
+        let recorded_account = account_of(recorded);
+        let current_account = account_of(current);
+        let has_both_accounts = recorded_account.is_some() && current_account.is_some();
+        if has_both_accounts {
+            let line = difference(ACCOUNT, recorded_account, current_account);
+            found.places.extend(line);
         }
         found.places.extend(authority_difference(recorded, current));
 
@@ -34,7 +35,7 @@ impl LoginDifferences {
             let line = difference(name, recorded.login.get(name), current.login.get(name));
             if name != ACCOUNT && !names_credentials(name) {
                 found.places.extend(line);
-            } else if accounts.is_none() {
+            } else if !has_both_accounts {
                 found.credentials.extend(line);
             }
         }
@@ -42,14 +43,9 @@ impl LoginDifferences {
     }
 }
 
-/// The accounts of both locations, if each has one from its settings or from the service.
-fn accounts_to_compare<'a>(
-    recorded: &'a Location,
-    current: &'a Location,
-) -> Option<[&'a String; 2]> {
-    let account =
-        |location: &'a Location| location.login.get(ACCOUNT).or(location.account.as_ref());
-    Some([account(recorded)?, account(current)?])
+/// The account of a location, from the settings of its login or else from the service.
+fn account_of(location: &Location) -> Option<&String> {
+    location.login.get(ACCOUNT).or(location.account.as_ref())
 }
 
 /// Whether a setting of a login holds the name that a user has given to a set of credentials. A

@@ -35,7 +35,7 @@ pub(super) struct Registry<'s> {
 }
 
 /// Who has signed a release's checksums.
-enum Signer {
+enum ChecksumSigner {
     /// The registry's key with this ID.
     Key(String),
     Unknown(KeyProblem),
@@ -143,10 +143,15 @@ impl<'s> Registry<'s> {
 
     /// Verifies the signature of the checksums. `base` is the URL that `download` came from.
     ///
-    /// Only OpenTofu's registry may yield `Signer::Unknown`, and only if the user does not require
-    /// signatures. The package is then unsigned, and with outdated keys the caller must have a lock
-    /// file confirm its hash. Any other failure is an error.
-    fn signer(&self, base: &Url, download: &Download, checksums: &Document) -> Result<Signer> {
+    /// Only OpenTofu's registry may yield `ChecksumSigner::Unknown`, and only if the user does not
+    /// require signatures. The package is then unsigned, and with outdated keys the caller must
+    /// have a lock file confirm its hash. Any other failure is an error.
+    fn signer(
+        &self,
+        base: &Url,
+        download: &Download,
+        checksums: &Document,
+    ) -> Result<ChecksumSigner> {
         let keys = download
             .signing_keys
             .iter()
@@ -161,7 +166,7 @@ impl<'s> Registry<'s> {
                      OPENTOFU_ENFORCE_GPG_VALIDATION requires a signature",
                 ));
             }
-            return Ok(Signer::Unknown(KeyProblem::Missing));
+            return Ok(ChecksumSigner::Unknown(KeyProblem::Missing));
         }
 
         let signature = self
@@ -171,9 +176,9 @@ impl<'s> Registry<'s> {
         let may_be_outdated =
             self.address.host == OPENTOFU_HOST && !self.config.requires_signatures;
         match signature::verify(&checksums.body, &signature.body, &keys, valid_at) {
-            Ok(id) => Ok(Signer::Key(id)),
+            Ok(id) => Ok(ChecksumSigner::Key(id)),
             Err(signature::UNKNOWN_KEY) if may_be_outdated => {
-                Ok(Signer::Unknown(KeyProblem::Outdated {
+                Ok(ChecksumSigner::Unknown(KeyProblem::Outdated {
                     checksums_url: shown(&checksums.url),
                 }))
             }
@@ -291,8 +296,8 @@ impl Source<BinaryOffer> for Registry<'_> {
         let checksums_url = join_verified(&document.url, &download.shasums_url)?;
         let checksums = self.http.require(&checksums_url)?;
         let (signer, key_problem) = match self.signer(&document.url, &download, &checksums)? {
-            Signer::Key(id) => (Some(id), None),
-            Signer::Unknown(problem) => (None, Some(problem)),
+            ChecksumSigner::Key(id) => (Some(id), None),
+            ChecksumSigner::Unknown(problem) => (None, Some(problem)),
         };
         let signed = parse_checksums(&checksums.body);
         let hash = PackageHash::from_checksum(&download.shasum)

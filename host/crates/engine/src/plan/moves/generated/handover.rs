@@ -18,8 +18,8 @@ use crate::plan::graph::node::{Node, NodeId};
 use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 
-/// An object that reads more resources than this does not vouch for any of them. The limit keeps
-/// the work linear.
+/// An object that reads more resources than this limit is no evidence that any of them is a new
+/// version of a user. The limit keeps the work linear.
 const MOST_READ: usize = 256;
 
 pub(super) enum HandoverVerdict {
@@ -33,9 +33,12 @@ pub(super) enum HandoverVerdict {
 struct Handover<'u> {
     value: NodeId,
     node: &'u Node,
+    /// The objects that used the value and no longer do.
     givers: Vec<&'u TrackedObject<'u>>,
+    /// The objects that use the value only now.
     takers: Vec<&'u TrackedObject<'u>>,
-    /// Whether an object goes on using it, together with its counterparts in a list.
+    /// Whether an object goes on using the value, together with the same value of other elements of
+    /// a list.
     is_still_collected: bool,
 }
 
@@ -76,10 +79,9 @@ impl<'u> Handover<'u> {
     /// The handover of `value`, if it stays with its body while all objects that own it are
     /// exchanged for others.
     ///
-    /// Givers used the value and no longer do, and takers use it only now. An object that uses this
-    /// value from several elements of a list only collects it, and is no owner. There is no
-    /// handover if an owner continues, if a user is not planned, or if the user has settled the
-    /// matter with `--replace` or `$from`.
+    /// An object that uses this value from several elements of a list only collects it, and is no
+    /// owner. There is no handover if an owner continues, if an object that uses the value is not
+    /// planned, or if `--replace` or `$from` has settled the matter.
     fn find(usage: &'u ValueUsage<'u>, neighbours: &Neighbours<'u>, value: NodeId) -> Option<Self> {
         let node = usage.graph.node(value);
         let is_renamed =
@@ -138,7 +140,6 @@ impl<'u> Handover<'u> {
     /// Whether an object that continues reads the new user in place of the old one. That is how a
     /// Deployment switches to a Secret whose name has a version or a hash in it.
     fn is_new_version(&self, readers: &HashMap<&Address, Vec<&TrackedObject<'_>>>) -> bool {
-        let is_in_list = is_positional(&self.node.address);
         let olds: HashSet<&Address> = self
             .givers
             .iter()
@@ -146,41 +147,49 @@ impl<'u> Handover<'u> {
             .filter_map(|giver| giver.address())
             .collect();
 
-        let vouches = |reader: &TrackedObject<'_>, new: &Address| {
-            let (Some(head), Some(body)) = (reader.old.and_then(|n| n.head.as_ref()), reader.new)
-            else {
-                return false;
-            };
-            if !is_in_list {
-                return head.dependencies.iter().any(|old| olds.contains(old));
-            }
-
-            // A reader of several elements cannot tell a new version from a new element.
-            let pattern = without_positions(new);
-            let is_counterpart =
-                |other: &Address| other != new && without_positions(other) == pattern;
-            olds.contains(new)
-                && head.dependencies.contains(new)
-                && !body.references.iter().any(is_counterpart)
-                && !head.dependencies.iter().any(is_counterpart)
-        };
         let gained = self
             .takers
             .iter()
             .filter(|new| new.fate == ObjectFate::Gained);
         gained.filter_map(|new| new.address()).any(|new| {
             let mut readers = readers.get(new).into_iter().flatten();
-            readers.any(|reader| vouches(reader, new))
+            readers.any(|reader| self.has_switched(reader, &olds, new))
         })
+    }
+
+    /// Whether `reader`, which now reads the new user at `new`, used to read one of the deleted
+    /// users at `olds` in its place.
+    fn has_switched(
+        &self,
+        reader: &TrackedObject<'_>,
+        olds: &HashSet<&Address>,
+        new: &Address,
+    ) -> bool {
+        let Some(head) = reader.old.and_then(|node| node.head.as_ref()) else {
+            return false;
+        };
+        let Some(body) = reader.new else {
+            return false;
+        };
+        if !is_positional(&self.node.address) {
+            return head.dependencies.iter().any(|old| olds.contains(old));
+        }
+
+        // A reader of several elements cannot tell a new version from a new element.
+        let pattern = without_positions(new);
+        let is_counterpart = |other: &Address| other != new && without_positions(other) == pattern;
+        olds.contains(new)
+            && head.dependencies.contains(new)
+            && !body.references.iter().any(is_counterpart)
+            && !head.dependencies.iter().any(is_counterpart)
     }
 
     /// Decides whether the value is regenerated, kept with a warning, or refused. `is_whole_list`
     /// says that the same happens in every element of the value's list.
     ///
-    /// Givers are the value's former users, and takers its new ones. The value is regenerated only
-    /// in a list element whose objects are all new, and never with `prevent_destroy`. It is kept
-    /// with a warning if the change looks like a deliberate edit or a rename. Any other case is
-    /// refused.
+    /// The value is regenerated only in a list element whose objects are all new, and never with
+    /// `prevent_destroy`. It is kept with a warning if the change looks like a deliberate edit or a
+    /// rename. Any other case is refused.
     fn judge(&self, neighbours: &Neighbours<'_>, is_whole_list: bool) -> HandoverVerdict {
         let is_lost = |giver: &&TrackedObject<'_>| giver.fate == ObjectFate::Lost;
         let is_gained = |taker: &&TrackedObject<'_>| taker.fate == ObjectFate::Gained;
@@ -214,8 +223,8 @@ impl<'u> Handover<'u> {
             return HandoverVerdict::Regenerate(Some(self.regenerated()));
         }
 
-        // If the other objects next to it stay, they may know the value, as a database's volume
-        // does.
+        // If the other objects of the value's group stay, they may know the value, as a database's
+        // volume does.
         let group = enclosing(&segments).find_map(|group| neighbours.below(group));
         let is_renamed = group.is_some_and(|one| one.staying > 0 && loses_only_users(one));
         if is_renamed && (element.is_some() || !is_positional(&self.node.address)) {

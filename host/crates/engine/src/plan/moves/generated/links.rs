@@ -14,7 +14,8 @@ use super::usage::{
 use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::node::NodeId;
 
-/// An object needs the record that one node holds at another node, or at the same one.
+/// Says that the object `user` needs the value that is recorded at the node `record` to be at the
+/// node `to`. Both nodes are the same if the value has to stay where it is.
 #[derive(Clone, Copy)]
 struct ValueLink<'u> {
     user: &'u TrackedObject<'u>,
@@ -102,7 +103,9 @@ impl ValueLinks {
                 exchanged_user(usage, link)
             };
             match objection {
-                None => _ = found.moves.insert(link.to, record),
+                None => {
+                    found.moves.insert(link.to, record);
+                }
                 Some(reason) => {
                     let places: Vec<NodeId> = targets.keys().copied().collect();
                     found.disputed.insert(record);
@@ -112,6 +115,7 @@ impl ValueLinks {
                 }
             }
         }
+
         for ambiguity in ambiguities {
             found.refuse_if_open(usage.graph, ambiguity);
         }
@@ -145,13 +149,9 @@ fn links_of<'u>(
     user: &'u TrackedObject<'u>,
     ambiguities: &mut Vec<Ambiguity>,
 ) -> Result<Vec<ValueLink<'u>>, StateError> {
-    let owned = |values: &[UsedValue]| -> BTreeSet<NodeId> {
-        let owned = values.iter().filter(|one| !one.is_collected);
-        owned.map(|one| one.value).collect()
-    };
     let graph = usage.graph;
-    let mut records = owned(&user.used);
-    let mut values = owned(&user.uses);
+    let mut records = owned_values(&user.used);
+    let mut values = owned_values(&user.uses);
     let mut pairs = Vec::new();
 
     // A value in the group that has moved with the object has the same place in the new group.
@@ -161,9 +161,13 @@ fn links_of<'u>(
         records.retain(|&record| {
             let moved = graph.node(record).stored_address().rebase(&old, &new);
             let to = moved.and_then(|address| graph.find(&address));
-            let to = to.filter(|to| values.remove(to));
-            pairs.extend(to.map(|to| (record, to)));
-            to.is_none()
+            if let Some(to) = to
+                && values.remove(&to)
+            {
+                pairs.push((record, to));
+                return false;
+            }
+            true
         });
     }
 
@@ -190,6 +194,15 @@ fn links_of<'u>(
         }
     }
     Ok(links)
+}
+
+/// The nodes of the `values` that an object owns, as opposed to those that it only collects.
+fn owned_values(values: &[UsedValue]) -> BTreeSet<NodeId> {
+    values
+        .iter()
+        .filter(|used| !used.is_collected)
+        .map(|used| used.value)
+        .collect()
 }
 
 /// The outermost old and new groups in which a moved object has the same path.
@@ -313,7 +326,9 @@ fn drop_switches(usage: &ValueUsage<'_>, links: &mut Vec<ValueLink<'_>>) {
     links.retain(|link| !(is_doubtful(link) && staying.contains(&link.record)));
 }
 
-/// Drops the wish of an object that a value stays, if the object has both ends of a move anyway.
+/// Drops a link that would keep a value in place although its user loses nothing by a move. That is
+/// so if the user also reads the node to which the value moves, or has also used the record that
+/// takes the value's place.
 fn drop_indifferent(links: &mut Vec<ValueLink<'_>>) {
     let mut leaving = HashMap::new();
     let mut arriving = HashMap::new();

@@ -215,8 +215,8 @@ fn make_room(graph: &PlanGraph, moves: &BTreeMap<NodeId, NodeId>) -> Vec<RecordM
             continue;
         }
 
-        // Like the objects of a list that has become shorter, it takes the address that the chain
-        // of moves has vacated, unless the code still has a value there.
+        // Like the objects of a list that has become shorter, the displaced record takes the
+        // address that the chain of moves has vacated, unless the code still has a value there.
         let chain = std::iter::successors(Some(new), |new| moves.get(new).copied());
         let address = match chain.last().map(|vacated| graph.node(vacated)) {
             Some(vacated) if !vacated.is_declared && vacated.previous.is_none() => {

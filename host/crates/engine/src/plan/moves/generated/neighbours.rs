@@ -24,25 +24,30 @@ pub(super) struct GroupMove {
 /// The objects below one address.
 #[derive(Default)]
 pub(super) struct GroupObjects<'u> {
-    /// How many are below it both before and after the plan.
+    /// How many objects are in the group both before and after the plan.
     pub(super) staying: usize,
     pub(super) lost: Vec<&'u TrackedObject<'u>>,
     pub(super) gained: Vec<&'u TrackedObject<'u>>,
+    /// The objects that move out of the group.
     departures: Vec<&'u TrackedObject<'u>>,
+    /// The objects that move into the group.
     arrivals: Vec<&'u TrackedObject<'u>>,
 }
 
 impl GroupObjects<'_> {
-    /// Whether none of the objects that it will have exists yet.
+    /// Whether none of the objects that the group will have exists yet.
     pub(super) fn is_new(&self) -> bool {
         self.staying == 0 && self.arrivals.is_empty()
     }
 }
 
+/// Looks up what happens to the objects in each group, which is a struct or an element of a list.
 pub(super) struct Neighbours<'u> {
     usage: &'u ValueUsage<'u>,
-    /// By the segments of each group's address, of which the root has none. Most plans never ask.
+    /// The objects of each group, by the segments of the group's address. The root has no segments.
+    /// The index is built on first use, because most plans never need it.
     groups: OnceCell<HashMap<Vec<Segment>, GroupObjects<'u>>>,
+    /// The cached results of [`Self::find_group_move`].
     destinations: HashMap<Vec<Segment>, Option<GroupMove>>,
     has_moves: bool,
 }

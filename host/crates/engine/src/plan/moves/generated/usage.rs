@@ -51,8 +51,8 @@ pub(super) struct TrackedObject<'g> {
 #[derive(Clone, Copy)]
 pub(super) struct UsedValue {
     pub(super) value: NodeId,
-    /// Whether the object also uses this value of another element of the same list, as a proxy
-    /// does that knows the passwords of all tenants. Such an object owns none of them.
+    /// Whether the object also uses this value of another element of the same list, like a proxy
+    /// that knows the passwords of all tenants. Such an object owns none of these values.
     pub(super) is_collected: bool,
 }
 
@@ -69,7 +69,7 @@ impl TrackedObject<'_> {
         self.uses.iter().copied().find(|one| one.value == value)
     }
 
-    /// Its address in the specification or, if it has none, in the state.
+    /// The object's address in the specification or, if it has none, in the state.
     pub(super) fn address(&self) -> Option<&Address> {
         let declared = self.new.map(|node| &node.address);
         declared.or(self.old.map(Node::stored_address))
@@ -324,10 +324,10 @@ impl<'g> ValueUsage<'g> {
         let mut declared = ValueSearch::new(graph, SearchedSide::Specification);
         for (id, node) in graph.iter() {
             let is_data = node.kind == Kind::Data;
-            if self.records.contains(&id) || is_data && node.head.is_some() {
+            if self.records.contains(&id) || (is_data && node.head.is_some()) {
                 stored.candidates.insert(node.stored_address(), id);
             }
-            if declares_value(node) || is_data && node.is_declared {
+            if declares_value(node) || (is_data && node.is_declared) {
                 declared.candidates.insert(&node.address, id);
             }
         }
@@ -492,7 +492,7 @@ fn keeps_its_object(node: &Node) -> bool {
     } else if identifies_objects(node) {
         visited.keeps_identity()
     } else {
-        // Without an identity, the name that the user has given it is all there is.
+        // Without an identity, only the name in the code identifies the object.
         !is_positional(&node.address)
     }
 }

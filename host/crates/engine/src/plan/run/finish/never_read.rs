@@ -10,8 +10,8 @@ use crate::plan::resource::dispatch::Dispatcher;
 use crate::providers::instances;
 
 /// Lists the skipped objects that pravo has never read, and decides whether the apply reads them.
-/// If so, also has it open the ephemerals that it needs for that. `displaced` are the provider
-/// instances that point to another location than their records.
+/// If so, also marks the ephemerals that their provider instances need, so that the apply opens
+/// them. `displaced` are the provider instances that point to another location than their records.
 pub(super) fn list(
     draft: &DraftPlan<'_>,
     dispatcher: &mut Dispatcher<'_>,
