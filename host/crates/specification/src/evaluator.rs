@@ -368,7 +368,8 @@ impl RootEvaluator {
         match self.session.question(question) {
             Some(Question::Attribute { owner, path, .. }) => {
                 let path = path_from_cue(&self.session, &path);
-                // The path of another root's unknown output is complete, and its owner is pravo's.
+                // The path of another root's unknown output already starts at `$roots`. Its owner
+                // is internal to pravo, so the description leaves the owner out.
                 if pravo_model::Path::attribute("$roots").contains(&path) {
                     return path.to_string();
                 }

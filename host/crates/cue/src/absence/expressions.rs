@@ -6,7 +6,7 @@ use super::hints::SimilarFields;
 use super::obstacles::Obstacle;
 use super::outline::InactiveCode;
 use super::reasons::ReasonPrefix;
-use super::values::Interest;
+use super::values::WantedDetail;
 use super::wording::{Secrecy, secrecy_of};
 use super::{AbsenceSearch, FindingKind};
 use crate::graph::{BottomId, FrameId, Operand, ROOT, Run, Scalar, Target, paths};
@@ -27,16 +27,16 @@ impl AbsenceSearch<'_> {
         &mut self,
         expr: ExprId,
         env: FrameId,
-        interest: &Interest,
+        detail: &WantedDetail,
     ) -> Run<()> {
         if self.is_full() || !self.draft.explained.insert((expr, env)) {
             return Ok(());
         }
-        self.nested(|search| search.explain_parts(expr, env, interest))
+        self.nested(|search| search.explain_parts(expr, env, detail))
     }
 
     /// Explains an expression by its operands, or by its target if it is a reference.
-    fn explain_parts(&mut self, expr: ExprId, env: FrameId, interest: &Interest) -> Run<()> {
+    fn explain_parts(&mut self, expr: ExprId, env: FrameId, detail: &WantedDetail) -> Run<()> {
         let program = Arc::clone(&self.program);
         let operands: Vec<ExprId> = match program.code.expr(expr) {
             Expr::Binary {
@@ -54,16 +54,16 @@ impl AbsenceSearch<'_> {
                 program.code.operand_ids(pieces).collect()
             }
             Expr::Call(operands) => program.code.operand_ids(operands).skip(1).collect(),
-            Expr::List(list) => return self.explain_list(ListId(list), env, interest),
+            Expr::List(list) => return self.explain_list(ListId(list), env, detail),
             Expr::FrameLabel { up } => {
                 self.describe_label(expr, env, up);
                 return Ok(());
             }
             Expr::Struct(_) | Expr::Unify(_) | Expr::Disjunction(_) => {
-                return self.explain_reference(expr, env, interest);
+                return self.explain_reference(expr, env, detail);
             }
             _ if program.code.is_reference(expr) => {
-                return self.explain_reference(expr, env, interest);
+                return self.explain_reference(expr, env, detail);
             }
             _ => return Ok(()),
         };
@@ -73,7 +73,7 @@ impl AbsenceSearch<'_> {
         let hid_values = self.draft.hides_values;
         self.draft.hides_values |= secrecy_of(read) == Secrecy::Secret;
         for operand in operands {
-            self.explain_expression(operand, env, interest)?;
+            self.explain_expression(operand, env, detail)?;
         }
         self.draft.hides_values = hid_values;
         Ok(())
@@ -99,13 +99,13 @@ impl AbsenceSearch<'_> {
         }
 
         for operand in deciding {
-            self.explain_expression(operand, env, &Interest::Members)?;
+            self.explain_expression(operand, env, &WantedDetail::Members)?;
         }
         Ok(())
     }
 
     /// Explains why a list literal has no more elements, and where its computed elements come from.
-    fn explain_list(&mut self, list: ListId, env: FrameId, interest: &Interest) -> Run<()> {
+    fn explain_list(&mut self, list: ListId, env: FrameId, detail: &WantedDetail) -> Run<()> {
         let program = Arc::clone(&self.program);
         let mut inactive = Vec::new();
         let mut computed = Vec::new();
@@ -121,7 +121,7 @@ impl AbsenceSearch<'_> {
                 Element::Value(_) | Element::Rest(_) => {}
             }
         }
-        self.explain_members(inactive, interest)?;
+        self.explain_members(inactive, detail)?;
 
         // The lists in `list.Concat([a, b])` are elements too.
         computed.retain(|value| match program.code.expr(*value) {
@@ -129,7 +129,7 @@ impl AbsenceSearch<'_> {
             _ => program.code.is_reference(*value),
         });
         for value in computed.into_iter().take(MOST_MEMBERS) {
-            self.explain_expression(value, env, interest)?;
+            self.explain_expression(value, env, detail)?;
         }
         Ok(())
     }
@@ -139,22 +139,24 @@ impl AbsenceSearch<'_> {
     pub(super) fn explain_members(
         &mut self,
         mut inactive: Vec<InactiveCode>,
-        interest: &Interest,
+        detail: &WantedDetail,
     ) -> Run<()> {
         inactive.sort_by_key(|code| code.obstacle);
         inactive.dedup_by_key(|code| code.obstacle);
 
         let mut conditions = Vec::new();
-        let mut of_wanted = Vec::new();
+        let mut rejecting_wanted = Vec::new();
         let mut sources = Vec::new();
-        let mut written = Set::default();
+        let mut seen_sources = Set::default();
         for code in inactive {
             match self.obstacle_of(&code) {
-                Some(Obstacle::Condition { env, .. }) => match interest {
-                    Interest::Member(text) if self.iterates_over(env, text) => of_wanted.push(code),
+                Some(Obstacle::Condition { env, .. }) => match detail {
+                    WantedDetail::Member(text) if self.iterates_over(env, text) => {
+                        rejecting_wanted.push(code)
+                    }
                     _ => conditions.push(code),
                 },
-                Some(Obstacle::Loop(obstacle)) if written.insert(obstacle.source) => {
+                Some(Obstacle::Loop(obstacle)) if seen_sources.insert(obstacle.source) => {
                     sources.push(obstacle);
                 }
                 _ => {}
@@ -162,8 +164,8 @@ impl AbsenceSearch<'_> {
         }
 
         // A condition that has rejected the very member in question is the only reason needed.
-        if !of_wanted.is_empty() {
-            conditions = of_wanted;
+        if !rejecting_wanted.is_empty() {
+            conditions = rejecting_wanted;
             sources.clear();
         }
 
@@ -171,12 +173,12 @@ impl AbsenceSearch<'_> {
             self.explain_obstacle(code, &ReasonPrefix::new("a member is left out, because "))?;
         }
         for obstacle in sources.into_iter().take(MOST_MEMBERS) {
-            self.explain_expression(obstacle.source, obstacle.env, interest)?;
+            self.explain_expression(obstacle.source, obstacle.env, detail)?;
         }
         Ok(())
     }
 
-    /// Whether a text is the key, the value or a field of an element that an enclosing loop binds.
+    /// Whether `text` is the key, the value or a field of an element that an enclosing loop binds.
     fn iterates_over(&self, env: FrameId, text: &str) -> bool {
         let graph = &self.eval.graph;
         let has_text = |node: &Node| {
@@ -210,13 +212,13 @@ impl AbsenceSearch<'_> {
     }
 
     /// Describes the field that a reference leads to or, if it leads nowhere, explains why.
-    fn explain_reference(&mut self, expr: ExprId, env: FrameId, interest: &Interest) -> Run<()> {
+    fn explain_reference(&mut self, expr: ExprId, env: FrameId, detail: &WantedDetail) -> Run<()> {
         let name = self.name_of_expression(expr);
         let target = self.eval.probe_reference(expr, env)?;
         match target.result {
             Some(Target::Node(field, _)) => {
                 let reader = self.span(expr);
-                self.describe(field, &name, secrecy_of(target.read), reader, interest)?;
+                self.describe(field, &name, secrecy_of(target.read), reader, detail)?;
             }
             Some(Target::Bottom(error)) => self.explain_failed_reference(expr, env, error)?,
             _ => {}
@@ -231,11 +233,11 @@ impl AbsenceSearch<'_> {
             expr = match self.program.code.expr(expr) {
                 Expr::Select { base, .. } => base,
                 Expr::Index { base, index } => {
-                    self.explain_expression(index, env, &Interest::Place)?;
+                    self.explain_expression(index, env, &WantedDetail::Place)?;
                     base
                 }
                 Expr::List(_) | Expr::Call(_) => {
-                    return self.explain_expression(expr, env, &Interest::Members);
+                    return self.explain_expression(expr, env, &WantedDetail::Members);
                 }
                 _ => return Ok(()),
             };
@@ -257,7 +259,7 @@ impl AbsenceSearch<'_> {
         let whole = match (base, self.program.code.expr(expr)) {
             (Some(base), _) => match self.eval.probe_reference(base, env)?.result {
                 Some(Target::Node(whole, _)) => Some(whole),
-                _ => return self.explain_expression(base, env, &Interest::Place),
+                _ => return self.explain_expression(base, env, &WantedDetail::Place),
             },
             (None, Expr::Field { up, .. }) => {
                 let graph = &self.eval.graph;
@@ -290,7 +292,7 @@ impl AbsenceSearch<'_> {
                 label,
                 SimilarFields::NewOrStray,
             ),
-            None => search.describe_field(whole, &name_of_whole, &Interest::Place),
+            None => search.describe_field(whole, &name_of_whole, &WantedDetail::Place),
         })
     }
 

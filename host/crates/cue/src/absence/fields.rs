@@ -7,7 +7,7 @@ use super::hints::SimilarFields;
 use super::names::{self, LabelPiece};
 use super::obstacles::Obstacle;
 use super::outline::{InactiveCode, InactiveOutline, code_constraining};
-use super::values::Interest;
+use super::values::WantedDetail;
 use super::{AbsenceSearch, FindingKind};
 use crate::graph::{ROOT, Run, Scalar, StructInfo, paths};
 use crate::intern::Label;
@@ -52,7 +52,7 @@ pub(super) struct MissingLevel {
     outline: InactiveOutline,
 }
 
-/// The candidates with the fewest assumptions so far, and among those with the best fit.
+/// The best candidates so far. Fewer assumptions count first, and a better fit breaks a tie.
 #[derive(Default)]
 struct BestFit {
     /// The number of assumptions and the fit that the candidates share. Lower is better.
@@ -170,7 +170,7 @@ impl AbsenceSearch<'_> {
     }
 
     /// The inactive code for each step of a path that does not exist below a node, as far as there
-    /// is any. Many deleted resources have the same first steps, so the result for each is kept.
+    /// is any. Many deleted resources have the same first steps, so each step is cached.
     fn missing_levels(&mut self, node: Node, path: &[Label]) -> Run<Vec<Rc<MissingLevel>>> {
         let mut levels: Vec<Rc<MissingLevel>> = Vec::new();
         for (depth, label) in path.iter().enumerate() {
@@ -242,26 +242,26 @@ impl AbsenceSearch<'_> {
         let node = self.value_node(field)?;
         let name = self.name_of_node(node);
 
-        let interest = if label.is_index() {
+        let detail = if label.is_index() {
             let text = format!("{name} has no element at index");
             self.add_with_last_word(FindingKind::Undeclared, text, label.id().to_string(), &[]);
-            Interest::Members
+            WantedDetail::Members
         } else if is_resource {
             let text = "nothing declares it any more".to_owned();
             self.add_finding(FindingKind::Undeclared, text, &[]);
-            Interest::Place
+            WantedDetail::Place
         } else {
             let missing = self.name_of_member(node, label);
             let text = format!("nothing declares {missing} any more");
             self.add_finding(FindingKind::Undeclared, text, &[]);
-            Interest::Place
+            WantedDetail::Place
         };
 
         if field == ROOT {
             return Ok(());
         }
         self.with_substeps(|search| {
-            search.describe_field(field, &name, &interest)?;
+            search.describe_field(field, &name, &detail)?;
             search.name_definitions(node);
             search.explain_exclusion(node, &[], "extended");
             Ok(())
@@ -338,13 +338,13 @@ impl AbsenceSearch<'_> {
         self.explain_obstacles(&reasons, Some("declared"))?;
         let is_excluded = self.explain_exclusion(node, &[label], "declared");
         if !is_excluded && reasons.iter().all(|code| code.assumptions > 0) {
-            let interest = if label.is_index() {
-                Interest::Members
+            let detail = if label.is_index() {
+                WantedDetail::Members
             } else {
-                Interest::Place
+                WantedDetail::Place
             };
             if field != ROOT {
-                self.describe_field(field, name, &interest)?;
+                self.describe_field(field, name, &detail)?;
                 self.with_substeps(|search| {
                     search.name_definitions(node);
                     Ok(())
@@ -502,7 +502,8 @@ impl AbsenceSearch<'_> {
         found
     }
 
-    /// The computed labels of a node that could give a name if their operands had other values.
+    /// The fields of a node whose computed labels could give the name `missing` if their operands
+    /// had other values.
     fn other_names(&mut self, node: Node, missing: Label) -> Vec<InactiveCode> {
         let literals = self.eval.graph.node(node).structs.len();
         if !missing.is_regular() || !self.spend_comparisons(literals) {

@@ -13,8 +13,11 @@ use crate::{Node, Set};
 /// How many of the structs around a field may have the misspelt name.
 const ENCLOSING_LEVELS: usize = 6;
 
-/// Any two shorter names are similar.
+/// A shorter name resembles too many other names, so it is not taken for a typo of a stray field.
 const SHORTEST_TELLING_NAME: usize = 3;
+
+/// How many conjuncts of a field are compared with those of its sibling.
+const CONJUNCTS_COMPARED: usize = 6;
 
 /// How many nodes below a field are searched for a resource.
 const NODES_SEARCHED: usize = 200;
@@ -26,9 +29,10 @@ const MOST_PATHS: usize = 16;
 /// `web2`, are similar on purpose.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum SimilarFields {
-    /// Those that appear in the path of a new resource.
+    /// Fields whose names appear in the path of a new resource.
     New,
-    /// Also those that hold no resource, and that no code refers to.
+    /// New fields and stray fields. A field is stray if it holds no resource and no code refers to
+    /// it.
     NewOrStray,
 }
 
@@ -64,7 +68,8 @@ impl AbsenceSearch<'_> {
         })
     }
 
-    /// Points to a field whose name resembles a missing one, or that of a struct around it.
+    /// Points to a field whose name resembles the `missing` name or, failing that, the name of an
+    /// enclosing struct.
     pub(super) fn point_to_similar(
         &mut self,
         parent: Node,
@@ -101,7 +106,7 @@ impl AbsenceSearch<'_> {
         meant: Label,
         which: SimilarFields,
     ) -> bool {
-        let is_hopeless = which == SimilarFields::New && self.surroundings.new_names.is_empty();
+        let is_hopeless = which == SimilarFields::New && self.context.new_names.is_empty();
         let count = self.eval.graph.node(parent).arcs.len();
         if is_hopeless || meant.is_index() || meant == Label::NONE || !self.spend_comparisons(count)
         {
@@ -140,7 +145,7 @@ impl AbsenceSearch<'_> {
         let original = graph.find_arc(data.parent, meant);
         let shares_code = original.is_some_and(|original| {
             let own = &graph.node(original).conjuncts;
-            let mut others = data.conjuncts.iter().take(ENCLOSING_LEVELS);
+            let mut others = data.conjuncts.iter().take(CONJUNCTS_COMPARED);
             others.any(|other| own.iter().any(|own| own.expr == other.expr))
         });
         !shares_code && !self.referenced.contains(&data.label) && !self.holds_resource(field)
@@ -164,22 +169,17 @@ impl AbsenceSearch<'_> {
 
     /// Whether a name is in the path of a new resource, alone or as a word of a computed name.
     fn is_new_name(&mut self, name: &str) -> bool {
-        let new_names = self.surroundings.new_names;
-        let has_word = |whole: &String| {
-            whole.match_indices(name).any(|(at, _)| {
-                let before = whole.get(..at).unwrap_or_default();
-                let after = whole.get(at + name.len()..).unwrap_or_default();
-                !before.ends_with(char::is_alphanumeric)
-                    && !after.starts_with(char::is_alphanumeric)
-            })
-        };
-        self.spend_comparisons(new_names.len()) && new_names.iter().any(has_word)
+        let new_names = self.context.new_names;
+        self.spend_comparisons(new_names.len())
+            && new_names
+                .iter()
+                .any(|new_name| contains_word(new_name, name))
     }
 
     /// Points to a member of a loop's source, or a field of one, that has a similar and new value.
     pub(super) fn point_to_similar_value(&mut self, source: Node, missing: &str) -> Run<()> {
         let members = self.eval.graph.data_arcs(source);
-        if self.surroundings.new_names.is_empty() || !self.spend_comparisons(members.len()) {
+        if self.context.new_names.is_empty() || !self.spend_comparisons(members.len()) {
             return Ok(());
         }
 
@@ -254,20 +254,15 @@ impl AbsenceSearch<'_> {
         below: &[Label],
         is_wanted: &dyn Fn(&ExcludedField) -> bool,
     ) -> Option<ExcludedField> {
-        let excluded = self.surroundings.excluded;
+        let excluded = self.context.excluded;
         if excluded.is_empty() || !self.spend_comparisons(excluded.len() / 16) {
             return None;
         }
 
         let paths = self.paths_to(node, below);
-        let has_path = |field: &ExcludedField, path: &Vec<String>| {
-            let mut names = field.path.iter().zip(path);
-            field.path.len() == path.len()
-                && names.all(|(own, name)| own.as_ref().is_none_or(|own| own == name))
-        };
         excluded
             .iter()
-            .find(|field| is_wanted(field) && paths.iter().any(|path| has_path(field, path)))
+            .find(|field| is_wanted(field) && paths.iter().any(|path| could_be_at(field, path)))
             .cloned()
     }
 
@@ -309,6 +304,22 @@ impl AbsenceSearch<'_> {
             &[field.attribute, field.span],
         );
     }
+}
+
+/// Whether `word` occurs in `text` without a letter or a digit on either side.
+fn contains_word(text: &str, word: &str) -> bool {
+    text.match_indices(word).any(|(at, _)| {
+        let before = text.get(..at).unwrap_or_default();
+        let after = text.get(at + word.len()..).unwrap_or_default();
+        !before.ends_with(char::is_alphanumeric) && !after.starts_with(char::is_alphanumeric)
+    })
+}
+
+/// Whether an excluded field could have this `path`. A computed name or a pattern matches any name.
+fn could_be_at(field: &ExcludedField, path: &[String]) -> bool {
+    let mut names = field.path.iter().zip(path);
+    field.path.len() == path.len()
+        && names.all(|(own, name)| own.as_ref().is_none_or(|own| own == name))
 }
 
 fn are_similar(meant: &str, other: &str) -> bool {

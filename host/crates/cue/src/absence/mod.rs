@@ -81,9 +81,9 @@ pub enum FindingKind {
 /// One step of an explanation.
 #[derive(Clone, Debug)]
 pub struct Finding {
-    /// A step explains the nearest earlier one with a smaller depth.
+    /// The level of nesting. A step explains the nearest earlier step with a smaller depth.
     pub depth: u8,
-    /// What it is about.
+    /// What the step is about.
     pub kind: FindingKind,
     /// A clause without a capital letter or a full stop.
     pub text: String,
@@ -99,9 +99,9 @@ pub struct Finding {
 pub struct ExcludedField {
     /// The names from the top of the file. `None` stands for a computed name or a pattern.
     pub path: Vec<Option<String>>,
-    /// Whether its own label is a pattern, which declares nothing.
+    /// Whether the field's own label is a pattern, which declares nothing.
     pub is_pattern: bool,
-    /// Its label.
+    /// The place of the field's label.
     pub span: Span,
     /// The attribute that excludes the file.
     pub attribute: Span,
@@ -109,7 +109,7 @@ pub struct ExcludedField {
 
 /// What the host knows beyond the program.
 #[derive(Clone, Copy)]
-pub struct Surroundings<'a> {
+pub struct AbsenceContext<'a> {
     /// The sources of the program.
     pub sources: &'a SourceMap,
     /// Whether a place is in code that a reader can open.
@@ -126,12 +126,12 @@ pub struct Surroundings<'a> {
 pub struct AbsenceSearch<'a> {
     eval: &'a mut Evaluator,
     program: Arc<Program>,
-    surroundings: Surroundings<'a>,
+    context: AbsenceContext<'a>,
     /// Stands for the element of a loop that does not exist.
     unknown: Node,
     /// The strings that some sensitive field has as its value.
     secret_texts: Set<Text>,
-    /// The comprehension of each struct literal that is the body of one.
+    /// Maps the body of each comprehension, if it is a struct literal, to that comprehension.
     bodies: Map<StructId, ComprehensionId>,
     /// The labels that some reference in the program names.
     referenced: Set<Label>,
@@ -168,7 +168,7 @@ struct ExplanationDraft {
 
 impl<'a> AbsenceSearch<'a> {
     /// Prepares the search in a session whose evaluation has ended.
-    pub fn new(session: &'a mut Session, surroundings: Surroundings<'a>) -> Self {
+    pub fn new(session: &'a mut Session, context: AbsenceContext<'a>) -> Self {
         let eval = session.evaluator();
         eval.budget.renew_steps(SPARE_STEPS);
 
@@ -180,7 +180,7 @@ impl<'a> AbsenceSearch<'a> {
             referenced: hints::referenced_labels(&program.code),
             eval,
             program,
-            surroundings,
+            context,
             unknown,
             obstacles: Vec::new(),
             iterations: Map::default(),

@@ -32,7 +32,7 @@ pub(super) struct InactiveCode {
     pub obstacle: Option<ObstacleId>,
     /// How many unknown elements and names had to be assumed on the way from the obstacle.
     pub assumptions: u32,
-    /// What the unknown pieces of those names would have to be.
+    /// What the unknown pieces of the assumed names would have to be.
     pub needed: Vec<NeededText>,
     /// Whether another iteration of the same code has reached this node, so that the obstacle can
     /// only explain a computed name further down.
@@ -85,8 +85,8 @@ pub(super) struct InactiveOutline {
     pub computed: Vec<(Vec<LabelPiece>, InactiveCode)>,
     /// Elements whose positions depend on a comprehension.
     pub elements: Vec<InactiveCode>,
-    /// The values of optional and required fields with their labels, and those of patterns and
-    /// `...T` with `None`.
+    /// The values that constrain fields without declaring them. An optional or required field has
+    /// its label here, and a pattern or `...T` has `None`.
     pub constraints: Vec<(Option<Label>, InactiveCode)>,
     pub hosted: Vec<HostedCode>,
     /// Code that may add anything, such as a call of a function.
@@ -219,12 +219,12 @@ impl AbsenceSearch<'_> {
 
     /// Works out what some pieces of inactive code would together add to one node.
     pub(super) fn outline_of(&mut self, code: &[InactiveCode]) -> Run<InactiveOutline> {
-        let mut outliner = OutlineBuilder::default();
-        for one in code {
-            outliner.followed.clear();
-            self.add_code(&mut outliner, one, Label::NONE)?;
+        let mut builder = OutlineBuilder::default();
+        for piece in code {
+            builder.followed.clear();
+            self.add_code(&mut builder, piece, Label::NONE)?;
         }
-        Ok(outliner.outline)
+        Ok(builder.outline)
     }
 
     /// Adds what `code` would declare to an outline. `holder` is the label of the field that has

@@ -8,7 +8,7 @@ use super::hints::SimilarFields;
 use super::names::NeededText;
 use super::obstacles::{LoopObstacle, Obstacle, VariantObstacle};
 use super::outline::InactiveCode;
-use super::values::{Interest, MOST_PLACES};
+use super::values::{MOST_PLACES, WantedDetail};
 use super::wording::span_contains;
 use super::{AbsenceSearch, FindingKind};
 use crate::graph::{
@@ -34,7 +34,7 @@ impl ReasonPrefix {
         }
     }
 
-    /// `span`, followed by the places that the prefix names.
+    /// Returns `span`, followed by the places that the prefix names.
     fn places_with(&self, span: Span) -> Vec<Span> {
         [&[span], self.spans.as_slice()].concat()
     }
@@ -60,38 +60,42 @@ impl AbsenceSearch<'_> {
     ) -> Run<()> {
         for code in reasons {
             let span = self.span(code.expr);
-            let lead = match verb {
+            let prefix = match verb {
                 Some(verb) if self.is_written(span) => ReasonPrefix {
                     text: format!("it would be {verb} at {}, but ", self.place(span)),
                     spans: vec![span],
                 },
                 _ => ReasonPrefix::default(),
             };
-            self.nested(|search| search.explain_obstacle(code, &lead))?;
+            self.nested(|search| search.explain_obstacle(code, &prefix))?;
         }
         Ok(())
     }
 
     /// Adds a finding about the obstacle that holds `code` back, with its causes as substeps.
-    pub(super) fn explain_obstacle(&mut self, code: &InactiveCode, lead: &ReasonPrefix) -> Run<()> {
+    pub(super) fn explain_obstacle(
+        &mut self,
+        code: &InactiveCode,
+        prefix: &ReasonPrefix,
+    ) -> Run<()> {
         match self.obstacle_of(code) {
             Some(Obstacle::Condition { condition, env }) => {
-                self.explain_condition(condition, env, false, lead)
+                self.explain_condition(condition, env, false, prefix)
             }
-            Some(Obstacle::Attempt { expr, env }) => self.explain_attempt(expr, env, lead),
-            Some(Obstacle::Loop(obstacle)) => self.explain_loop(obstacle, &code.needed, lead),
-            Some(Obstacle::Fallback { id, env }) => self.explain_fallback(id, env, lead),
-            Some(Obstacle::Variant(variant)) => self.explain_variant(variant, lead),
-            Some(Obstacle::OtherName { label, env }) => self.explain_other_name(label, env, lead),
+            Some(Obstacle::Attempt { expr, env }) => self.explain_attempt(expr, env, prefix),
+            Some(Obstacle::Loop(obstacle)) => self.explain_loop(obstacle, &code.needed, prefix),
+            Some(Obstacle::Fallback { id, env }) => self.explain_fallback(id, env, prefix),
+            Some(Obstacle::Variant(variant)) => self.explain_variant(variant, prefix),
+            Some(Obstacle::OtherName { label, env }) => self.explain_other_name(label, env, prefix),
             Some(Obstacle::Pattern { value, field }) => {
                 let span = self.span(value);
                 let text = format!(
                     "{}the pattern at {} does not match",
-                    lead.text,
+                    prefix.text,
                     self.place(span)
                 );
                 let name = self.displayed_name(&paths::label_name(&self.eval.graph, field));
-                self.add_with_last_word(FindingKind::Name, text, name, &lead.places_with(span));
+                self.add_with_last_word(FindingKind::Name, text, name, &prefix.places_with(span));
                 Ok(())
             }
             None => Ok(()),
@@ -104,29 +108,31 @@ impl AbsenceSearch<'_> {
         condition: ExprId,
         env: FrameId,
         outcome: bool,
-        lead: &ReasonPrefix,
+        prefix: &ReasonPrefix,
     ) -> Run<()> {
         let span = self.span(condition);
         let quoted = self.quote_unless_secret(condition, env)?;
         let text = format!(
             "{}the condition {quoted}at {} is {outcome}",
-            lead.text,
+            prefix.text,
             self.place(span)
         );
-        self.add_finding(FindingKind::Condition, text, &lead.places_with(span));
-        self.with_substeps(|search| search.explain_expression(condition, env, &Interest::Members))
+        self.add_finding(FindingKind::Condition, text, &prefix.places_with(span));
+        self.with_substeps(|search| {
+            search.explain_expression(condition, env, &WantedDetail::Members)
+        })
     }
 
     /// Reports that a `try` clause has missed a field, and explains its expression.
-    fn explain_attempt(&mut self, expr: ExprId, env: FrameId, lead: &ReasonPrefix) -> Run<()> {
+    fn explain_attempt(&mut self, expr: ExprId, env: FrameId, prefix: &ReasonPrefix) -> Run<()> {
         let span = self.span(expr);
         let text = format!(
             "{}the `try` at {} refers to a field that does not exist",
-            lead.text,
+            prefix.text,
             self.place(span)
         );
-        self.add_finding(FindingKind::Condition, text, &lead.places_with(span));
-        self.with_substeps(|search| search.explain_expression(expr, env, &Interest::Place))
+        self.add_finding(FindingKind::Condition, text, &prefix.places_with(span));
+        self.with_substeps(|search| search.explain_expression(expr, env, &WantedDetail::Place))
     }
 
     /// Reports that the `else` of a comprehension is unused, and explains the first clause.
@@ -134,7 +140,7 @@ impl AbsenceSearch<'_> {
         &mut self,
         id: ComprehensionId,
         env: FrameId,
-        lead: &ReasonPrefix,
+        prefix: &ReasonPrefix,
     ) -> Run<()> {
         let program = Arc::clone(&self.program);
         let Some(comprehension) = program.code.comprehension(id) else {
@@ -143,33 +149,38 @@ impl AbsenceSearch<'_> {
         let span = self.span(comprehension.fallback.unwrap_or(comprehension.value));
         let text = format!(
             "{}the fallback at {} is not used",
-            lead.text,
+            prefix.text,
             self.place(span)
         );
-        self.add_finding(FindingKind::Condition, text, &lead.places_with(span));
+        self.add_finding(FindingKind::Condition, text, &prefix.places_with(span));
 
         self.with_substeps(|search| match comprehension.clauses.first() {
             Some(LoweredClause::If(condition)) => {
                 search.explain_condition(*condition, env, true, &ReasonPrefix::default())
             }
             Some(LoweredClause::For { source: expr } | LoweredClause::TryLet(expr)) => {
-                search.explain_expression(*expr, env, &Interest::Place)
+                search.explain_expression(*expr, env, &WantedDetail::Place)
             }
             _ => Ok(()),
         })
     }
 
     /// Reports that a computed label no longer gives the missing name, and explains its operands.
-    fn explain_other_name(&mut self, label: ExprId, env: FrameId, lead: &ReasonPrefix) -> Run<()> {
+    fn explain_other_name(
+        &mut self,
+        label: ExprId,
+        env: FrameId,
+        prefix: &ReasonPrefix,
+    ) -> Run<()> {
         let span = self.span(label);
         let quoted = self.quote_unless_secret(label, env)?;
         let text = format!(
             "{}the label {quoted}at {} now gives another name",
-            lead.text,
+            prefix.text,
             self.place(span)
         );
-        self.add_finding(FindingKind::Name, text, &lead.places_with(span));
-        self.with_substeps(|search| search.explain_expression(label, env, &Interest::Place))
+        self.add_finding(FindingKind::Name, text, &prefix.places_with(span));
+        self.with_substeps(|search| search.explain_expression(label, env, &WantedDetail::Place))
     }
 
     /// Reports which member the source of a loop lacks, and explains why. `needed` holds the texts
@@ -178,15 +189,15 @@ impl AbsenceSearch<'_> {
         &mut self,
         obstacle: LoopObstacle,
         needed: &[NeededText],
-        lead: &ReasonPrefix,
+        prefix: &ReasonPrefix,
     ) -> Run<()> {
         let LoopObstacle { source, env, .. } = obstacle;
         let span = self.span(source);
-        let places = lead.places_with(span);
+        let places = prefix.places_with(span);
         let name = self.quote(source).unwrap_or_else(|| "a value".to_owned());
         let start = format!(
             "{}the loop at {} runs over {name}",
-            lead.text,
+            prefix.text,
             self.place(span)
         );
 
@@ -194,7 +205,7 @@ impl AbsenceSearch<'_> {
             Some(Operand::Node(over)) => over,
             _ => NO_NODE,
         };
-        let lacking = self.lacking_in(over, obstacle, needed);
+        let lacking = self.missing_member(over, obstacle, needed);
         match &lacking {
             MissingMember::Anything => {
                 self.add_finding(FindingKind::Loop, start + ", which is empty", &places);
@@ -238,10 +249,10 @@ impl AbsenceSearch<'_> {
                 }
             }
             MissingMember::Anything | MissingMember::Key(_) => {
-                search.explain_expression(source, env, &Interest::Members)
+                search.explain_expression(source, env, &WantedDetail::Members)
             }
             MissingMember::Element(text) | MissingMember::Computed(NeededText { text, .. }) => {
-                search.explain_expression(source, env, &Interest::Member(text.clone()))?;
+                search.explain_expression(source, env, &WantedDetail::Member(text.clone()))?;
                 search.point_to_similar_value(over, &text)
             }
         })
@@ -253,23 +264,23 @@ impl AbsenceSearch<'_> {
     /// Each needed text is what an unknown piece of a computed label would have to be to give the
     /// missing name. A piece that is this loop's value or key names the missing member directly.
     /// `over` is `NO_NODE` if the source is not a node.
-    fn lacking_in(
+    fn missing_member(
         &mut self,
         over: Node,
         obstacle: LoopObstacle,
         needed: &[NeededText],
     ) -> MissingMember {
         let is_list = self.eval.graph.kinds(over) == Kinds::LIST;
-        for one in needed.iter().rev() {
-            let is_of_this_loop = |up| self.eval.graph.frame_up(one.env, up) == obstacle.binding;
-            match self.program.code.expr(one.expr) {
+        for piece in needed.iter().rev() {
+            let is_of_this_loop = |up| self.eval.graph.frame_up(piece.env, up) == obstacle.binding;
+            match self.program.code.expr(piece.expr) {
                 Expr::This { up } if is_of_this_loop(up) => {
-                    return MissingMember::Element(one.text.clone());
+                    return MissingMember::Element(piece.text.clone());
                 }
                 Expr::FrameLabel { up } if is_of_this_loop(up) => {
-                    let label = match one.text.parse::<u16>() {
+                    let label = match piece.text.parse::<u16>() {
                         Ok(index) if is_list => Label::index(index.into()),
-                        _ => self.eval.graph.scalars.texts.regular(&one.text),
+                        _ => self.eval.graph.scalars.texts.regular(&piece.text),
                     };
                     if self.eval.graph.field(over, label).is_none() {
                         return MissingMember::Key(label);
@@ -286,16 +297,19 @@ impl AbsenceSearch<'_> {
 
     /// Reports why a node has not taken a branch of a disjunction: either nothing selects the
     /// branch, or it has an error.
-    fn explain_variant(&mut self, variant: VariantObstacle, lead: &ReasonPrefix) -> Run<()> {
+    fn explain_variant(&mut self, variant: VariantObstacle, prefix: &ReasonPrefix) -> Run<()> {
         let VariantObstacle {
             node,
             disjunction,
             branch,
         } = variant;
-        // The field with the conflict leads back here, since the variant would set it.
+
+        // Explain each variant only once. The field with the conflict leads back here, since the
+        // variant would set that field.
         if !self.draft.explained.insert((branch.expr, disjunction.env)) {
             return Ok(());
         }
+
         let original = versions::canonical(&self.eval.graph, node);
         let span = self.span_of_branch(variant);
         let quoted = if self.program.code.is_reference(branch.expr) {
@@ -305,11 +319,11 @@ impl AbsenceSearch<'_> {
         };
         let start = format!(
             "{}the variant {}at {}",
-            lead.text,
+            prefix.text,
             quoted.unwrap_or_default(),
             self.place(span)
         );
-        let mut places = lead.places_with(span);
+        let mut places = prefix.places_with(span);
 
         let Some(error) = self.eval.probe_branch(original, disjunction, branch)? else {
             let text = if branch.mode == DefaultMode::Not {
@@ -355,7 +369,7 @@ impl AbsenceSearch<'_> {
             match search.field_with_conflict(node, error)? {
                 Some(field) => {
                     let name = search.name_of_node(field);
-                    search.describe_field(field, &name, &Interest::Place)
+                    search.describe_field(field, &name, &WantedDetail::Place)
                 }
                 None => Ok(()),
             }

@@ -29,9 +29,9 @@ const MOST_SHOWN_ELEMENTS: usize = 6;
 /// How many enclosing scopes or structs of a value are searched.
 const ENCLOSING_LEVELS: usize = 6;
 
-/// What is asked about a list or a struct.
+/// What an explanation should say about a list or a struct.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Interest {
+pub(super) enum WantedDetail {
     /// Only where it is written.
     Place,
     /// Why it has no more members.
@@ -48,7 +48,7 @@ struct FieldPart {
     role: PartRole,
 }
 
-/// Sorted by how much a part says about the value.
+/// What a [`FieldPart`] contributes. The roles that say the most about the value come first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum PartRole {
     Literal,
@@ -67,9 +67,9 @@ impl AbsenceSearch<'_> {
         &mut self,
         field: Node,
         name: &str,
-        interest: &Interest,
+        detail: &WantedDetail,
     ) -> Run<()> {
-        self.nested(|search| search.describe(field, name, Secrecy::Public, NOWHERE, interest))
+        self.nested(|search| search.describe(field, name, Secrecy::Public, NOWHERE, detail))
     }
 
     /// Like [`Self::describe_field`], for a field that the reference at `reader` has led to.
@@ -83,13 +83,14 @@ impl AbsenceSearch<'_> {
         name: &str,
         secrecy: Secrecy,
         reader: Span,
-        interest: &Interest,
+        detail: &WantedDetail,
     ) -> Run<()> {
         let probe = self.eval.probe_node(field)?;
         let field = self.eval.graph.deref(field);
         if self.is_full() || !self.draft.described.insert(field) {
             return Ok(());
         }
+
         let secrecy = secrecy
             .max(secrecy_of(probe.read))
             .max(self.secrecy_of_node(field));
@@ -102,6 +103,7 @@ impl AbsenceSearch<'_> {
             self.add_finding(FindingKind::Value, format!("{name} is hidden{at}"), &places);
             return Ok(());
         }
+
         let value = match probe.result {
             Some(Operand::Bottom(error)) => {
                 self.describe_error(name, error);
@@ -142,11 +144,11 @@ impl AbsenceSearch<'_> {
 
         let is_unset = has_default || parts.iter().all(|part| part.role == PartRole::Constraint);
         self.with_substeps(|search| {
-            search.explain_sources(&parts, value, interest)?;
+            search.explain_sources(&parts, value, detail)?;
             search.explain_guards(&parts, reader)?;
             let has_setter = match value {
                 Operand::Node(node) if search.eval.graph.is_struct(node) && !has_default => {
-                    search.explain_struct(node, interest)?;
+                    search.explain_struct(node, detail)?;
                     true
                 }
                 _ => search.explain_inactive_setters(field)?,
@@ -221,7 +223,7 @@ impl AbsenceSearch<'_> {
         &mut self,
         parts: &[FieldPart],
         value: Operand,
-        interest: &Interest,
+        detail: &WantedDetail,
     ) -> Run<()> {
         let program = Arc::clone(&self.program);
         let is_set = parts.iter().any(|part| match part.role {
@@ -231,18 +233,18 @@ impl AbsenceSearch<'_> {
         for part in parts {
             match (part.role, program.code.expr(part.expr)) {
                 (PartRole::Computed, _) | (PartRole::Literal, Expr::List(_)) => {
-                    self.explain_expression(part.expr, part.env, interest)?;
+                    self.explain_expression(part.expr, part.env, detail)?;
                 }
                 (PartRole::Reference, _) => {
                     let is_source = parts.len() == 1 || self.supplies_value(*part, value)?;
                     if is_source {
-                        self.explain_expression(part.expr, part.env, interest)?;
+                        self.explain_expression(part.expr, part.env, detail)?;
                     }
                 }
                 (PartRole::Default, Expr::Disjunction(operands)) if !is_set => {
                     for (operand, is_default) in program.code.marked_operands(operands) {
                         if is_default && !matches!(program.code.expr(operand), Expr::Struct(_)) {
-                            self.explain_expression(operand, part.env, interest)?;
+                            self.explain_expression(operand, part.env, detail)?;
                         }
                     }
                 }
@@ -267,8 +269,8 @@ impl AbsenceSearch<'_> {
     }
 
     /// Explains why a struct has no more fields, unless only its place is of interest.
-    fn explain_struct(&mut self, node: Node, interest: &Interest) -> Run<()> {
-        if *interest == Interest::Place {
+    fn explain_struct(&mut self, node: Node, detail: &WantedDetail) -> Run<()> {
+        if *detail == WantedDetail::Place {
             return Ok(());
         }
         let outline = self.outline_of_node(node)?;
@@ -285,7 +287,7 @@ impl AbsenceSearch<'_> {
             .filter(|code| !code.is_also_active)
             .cloned()
             .collect();
-        self.explain_members(inactive, interest)
+        self.explain_members(inactive, detail)
     }
 
     /// Explains the inactive code that would set a field. Returns whether there is any.
@@ -405,8 +407,8 @@ impl AbsenceSearch<'_> {
                     match clause {
                         LoweredClause::If(condition) => {
                             if !self.draft.explained.contains(&(*condition, env)) {
-                                let lead = ReasonPrefix::new("it is set because ");
-                                self.explain_condition(*condition, env, true, &lead)?;
+                                let prefix = ReasonPrefix::new("it is set because ");
+                                self.explain_condition(*condition, env, true, &prefix)?;
                             }
                         }
                         LoweredClause::Try(_) => {}

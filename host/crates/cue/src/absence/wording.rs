@@ -35,6 +35,7 @@ pub(super) enum Secrecy {
     Secret,
 }
 
+/// The secrecy of a value that was computed from the reads in `trace`.
 pub(super) fn secrecy_of(trace: Trace) -> Secrecy {
     if trace.marks != Marks::default() {
         Secrecy::Secret
@@ -70,6 +71,8 @@ impl AbsenceSearch<'_> {
         self.push(kind, text, None, spans);
     }
 
+    /// Like [`Self::add_finding`], for a step that ends with a key or a name: see
+    /// [`Finding::last_word`].
     pub(super) fn add_with_last_word(
         &mut self,
         kind: FindingKind,
@@ -117,18 +120,18 @@ impl AbsenceSearch<'_> {
 
     /// Whether a span is in code that the user can open, as opposed to generated code.
     pub(super) fn is_written(&self, span: Span) -> bool {
-        self.surroundings.sources.get(span.file).is_some() && (self.surroundings.is_written)(span)
+        self.context.sources.get(span.file).is_some() && (self.context.is_written)(span)
     }
 
     /// Whether a place is in a file, and not in a value from the command line.
     pub(super) fn is_in_file(&self, span: Span) -> bool {
-        let source = self.surroundings.sources.get(span.file);
+        let source = self.context.sources.get(span.file);
         source.is_some_and(|source| !source.path().to_string_lossy().starts_with(COMMAND_LINE))
     }
 
     /// A span as the user sees it: `main.cue:4`, or `-t stage`.
     pub(super) fn place(&self, span: Span) -> String {
-        match self.surroundings.sources.locate(span) {
+        match self.context.sources.locate(span) {
             Some((source, position)) if self.is_in_file(span) => {
                 format!("{}:{}", source.path().display(), position.line)
             }
@@ -164,7 +167,7 @@ impl AbsenceSearch<'_> {
     fn is_secret_text(&self, text: &str) -> bool {
         let interned = self.eval.graph.scalars.texts.find(text);
         let is_marked = interned.is_some_and(|text| self.secret_texts.contains(&text));
-        !text.is_empty() && (is_marked || (self.surroundings.is_secret)(text))
+        !text.is_empty() && (is_marked || (self.context.is_secret)(text))
     }
 
     /// Whether code or a message has a secret, or a part of one, among its quoted strings.
@@ -181,7 +184,7 @@ impl AbsenceSearch<'_> {
     /// The source text of a span in backticks. `None` if it is long, has several lines, or could
     /// reveal a secret.
     pub(super) fn quote_span(&self, span: Span) -> Option<String> {
-        let source = self.surroundings.sources.get(span.file)?;
+        let source = self.context.sources.get(span.file)?;
         let text = source.text().get(span.start as usize..span.end as usize)?;
         let may_equal_secret = self.draft.hides_values && text.contains(['"', '\'']);
         if text.len() > LONGEST_QUOTE
@@ -194,8 +197,8 @@ impl AbsenceSearch<'_> {
         Some(format!("`{text}`"))
     }
 
-    /// The quoted expression and a space. It is empty if the expression reads a secret, since the
-    /// outcome of a comparison with a literal would give that away.
+    /// The quoted expression and a space. The result is empty if the expression reads a secret,
+    /// since the outcome of a comparison with a literal would give the secret away.
     pub(super) fn quote_unless_secret(&mut self, expr: ExprId, env: FrameId) -> Run<String> {
         let read = self.eval.probe_expression(expr, env)?.read;
         Ok(match self.quote(expr) {

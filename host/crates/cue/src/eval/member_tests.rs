@@ -23,11 +23,12 @@ use crate::{Kinds, Map, Node};
 const HELP: &str = "give the inputs of the member defaults or correct its code, or test the names \
                     instead: list.Contains([for name, _ in TABLE {name}], KEY)";
 
+/// What the tests against `_|_` have found during one evaluation.
 #[derive(Default)]
 pub(super) struct MemberTests {
     /// The failure that each refused test has recorded. The iterations of a loop share it.
     refusals: Map<RefusedTest, TraceId>,
-    /// The `let`s and operands of which a field has tested as absent, each with that test.
+    /// Maps each `let` or operand in which a field has tested as absent to that test's operand.
     tested_values: Map<Node, ExprId>,
 }
 
@@ -46,8 +47,11 @@ struct BrokenMember {
 }
 
 impl Evaluator {
-    /// Call this when the `operand` of a test against `_|_` counts as an error. `value` is what it
-    /// has resolved to. Returns the result of the test if that must not be "absent".
+    /// Keeps a member that exists from testing as absent. Call this when the `operand` of a test
+    /// against `_|_` has resolved to a `value` that counts as an error.
+    ///
+    /// Returns the unknown or the error that replaces the result of the test, or `None` if the
+    /// operand may count as absent.
     pub(super) fn refuse_false_absence(
         &mut self,
         value: Operand,

@@ -85,7 +85,8 @@ impl Evaluator {
             return Ok(None);
         };
 
-        // The second attempt finds the parts settled that the first has left to the scheduler.
+        // If the fork has to wait, let the scheduler settle the parts that it waits for, and then
+        // evaluate the fork again.
         if self
             .probe(|eval| eval.evaluate_below(fork))?
             .result

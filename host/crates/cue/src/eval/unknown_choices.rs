@@ -16,7 +16,7 @@ use crate::rules::{requirements, undecided};
 use crate::schedule::potential::PotentialValue;
 use crate::{Kinds, Node};
 
-/// The conjuncts of an unknown node that leave no other sign in it.
+/// The conjuncts of an unknown node that the node itself keeps no record of.
 #[derive(Default)]
 pub(super) struct UnknownParts {
     /// The expressions whose results are unknown, including the operands of bounds and validators.
@@ -28,7 +28,7 @@ pub(super) struct UnknownParts {
 /// The ways in which one node may fail once all values are known.
 #[derive(Default)]
 struct OpenChecks {
-    /// The values that it is unified with. If there are several, they may conflict.
+    /// The values that the node is unified with. If there are several, they may conflict.
     values: Vec<GivenValue>,
     demands: Vec<Demand>,
     /// Where the unknowns come from.
@@ -81,8 +81,9 @@ impl Evaluator {
         }
     }
 
-    /// The trace of an unknown that may rule out the default, or any variant if there is no
-    /// default, without ruling out all others, such as `kind` in `*{kind: "a"} | {kind: "b"}`.
+    /// Finds an unknown that decides a choice, such as `kind` in `*{kind: "a"} | {kind: "b"}`, and
+    /// returns its trace. An unknown decides the choice if it may rule out the default without
+    /// ruling out all other variants. If there is no default, each variant is checked in its place.
     pub(super) fn unknown_discriminator(&mut self, choice: Node) -> Option<TraceId> {
         let graph = &self.graph;
         let node_of = |disjunct: Disjunct| match disjunct {

@@ -30,12 +30,13 @@ const ORDER_FREE_FUNCTIONS: [&str; 9] = [
     "UniqueItems",
 ];
 
-/// The traces in these tables are those of the unknowns that the order depends on.
+/// Records where an unknown order of fields has spread to. Each trace in these tables names the
+/// unknowns that the order depends on.
 #[derive(Default)]
 pub(super) struct UnknownOrders {
     /// The frames of the iterations of loops over structs of unknown order.
     pub iterations: Map<FrameId, TraceId>,
-    /// The nodes in which such structs pass through functions.
+    /// The nodes that wrap a struct of unknown order while it passes through a function.
     pub wrappers: Map<Node, TraceId>,
     /// The list literals that are passed to a function for which their order does not matter.
     order_free_lists: Set<ExprId>,
@@ -49,7 +50,8 @@ impl UnknownOrders {
     }
 }
 
-/// Loops and functions order fields by different rules: see [`crate::order`].
+/// What reads the order of a struct's fields. Loops and functions order fields by different rules:
+/// see [`crate::order`].
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum OrderReader {
     Loop,
@@ -57,7 +59,8 @@ pub(super) enum OrderReader {
 }
 
 impl Evaluator {
-    /// If a node is a struct whose order is unknown: the trace of the unknowns that decide it.
+    /// Returns the trace of the unknowns that decide the order of a struct's fields. Returns `None`
+    /// if the order is known, or if the node is not a struct.
     pub(super) fn unknown_order(&mut self, node: Node, reader: OrderReader) -> Option<TraceId> {
         if self.effects.is_empty() {
             return None;
@@ -207,8 +210,8 @@ impl Evaluator {
         !values.is_empty()
     }
 
-    /// If some of these environments are in different iterations of one loop whose order is
-    /// unknown: the trace of that order.
+    /// Finds a loop of unknown order that has two of these `environments` in different iterations,
+    /// and returns the trace of its order.
     fn unknown_order_of_iterations(
         &self,
         environments: impl Iterator<Item = FrameId>,
@@ -231,8 +234,8 @@ impl Evaluator {
         None
     }
 
-    /// If the elements that a comprehension yields for a `list` come in an unknown order that
-    /// matters: the trace of that order.
+    /// Returns the trace of the unknowns that decide the order in which a comprehension yields the
+    /// elements of `list`. Returns `None` if the order is known, or makes no difference.
     pub(super) fn unknown_order_of_elements(
         &self,
         list: ExprId,

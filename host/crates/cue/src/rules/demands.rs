@@ -56,8 +56,8 @@ pub(crate) enum Demand {
     StaysSkipped(Span),
 }
 
-/// The demands of a node's bounds, and those on its length and its members. The types that a
-/// hosted template declares are left out, because a value that misfits them selects no variant.
+/// The demands that a node makes through its bounds, its length and its members. The types that a
+/// hosted template declares are left out, because a value of the wrong type selects no variant.
 pub(crate) fn of_shape(graph: &Graph, node: Node) -> Vec<Demand> {
     let is_written = |info: InfoId| graph.info(info).hosted == Hosted::No;
     let mut demands = Vec::new();
@@ -139,7 +139,7 @@ pub(crate) fn of_validators(graph: &Graph, node: Node) -> Vec<Demand> {
         .into_iter()
         .flat_map(|state| &state.validators)
     {
-        // Each variant has its own handles, so arguments that have some cannot be compared.
+        // Each variant has its own handles, so arguments with handles cannot be compared.
         if let ValidatorCheck::Call(id, arguments) = &validator.check
             && let Some((package, function)) = graph.code().function(*id).copied()
             && !arguments.iter().any(|one| matches!(one, Value::Handle(_)))
@@ -179,7 +179,8 @@ fn is_satisfied_count(graph: &Graph, node: Node, validator: &str, arguments: &[V
     }
 }
 
-/// The demand of a disjunction on a value of some kinds. `*"small" | string` has none on a string.
+/// The demand that a disjunction makes of a value of these `kinds`. Returns `None` if every such
+/// value is accepted, as every string is by `*"small" | string`.
 pub(crate) fn of_disjunction(graph: &Graph, disjunction: ExprId, kinds: Kinds) -> Option<Demand> {
     let branches = branches::flatten(graph, Conjunct::bare(disjunction));
     let mut accepted = Kinds::NULL;

@@ -72,7 +72,7 @@ impl FailedFork<'_> {
         })
     }
 
-    /// Whether the fork is a list of structs, one of which has failed of a missing key or index.
+    /// Whether the fork is a list of structs, one of which has failed on a missing key or index.
     fn has_failed_lookup_in_element(&self, error: BottomId) -> bool {
         let graph = self.graph;
         let list = graph.node(graph.deref(self.fork));

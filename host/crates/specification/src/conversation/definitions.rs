@@ -15,6 +15,7 @@ use crate::evaluator::RootEvaluator;
 use crate::nodes::{self, HostKind};
 use crate::settings::SETTINGS;
 
+/// The values that the walk has noted, to be checked once it has ended.
 #[derive(Default)]
 pub(super) struct DefinitionCheck {
     /// The values that the walk has met but not entered.
@@ -35,7 +36,8 @@ impl DefinitionCheck {
         }
     }
 
-    /// Notes the target of an alias, if it is in another package. The walk covers only the root's.
+    /// Notes the target of an alias if it is in another package, since the walk covers only the
+    /// root package.
     pub(super) fn add_alias_of(&mut self, session: &Session, target: Node) {
         if !nodes::is_within(session, target, session.root()) {
             self.skipped.push(target);

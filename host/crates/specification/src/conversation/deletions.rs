@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use pravo_cue::absence::{AbsenceSearch, ExcludedField, Finding, FindingKind, Surroundings};
+use pravo_cue::absence::{AbsenceContext, AbsenceSearch, ExcludedField, Finding, FindingKind};
 use pravo_cue::syntax::any_version;
 use pravo_cue::syntax::ast::{File, Label as WrittenLabel};
 use pravo_cue::{Label, Set};
@@ -47,14 +47,14 @@ pub(super) fn explain(
     }
 
     let generated = cx.evaluator.generated_files().clone();
-    let surroundings = Surroundings {
+    let context = AbsenceContext {
         sources: &cx.sources,
         is_written: &|span| !generated.contains(&span.file),
         is_secret: query.is_secret,
         excluded: &excluded_fields(&cx.sources, packages),
         new_names: &names_in(query.created),
     };
-    let mut search = AbsenceSearch::new(&mut cx.evaluator.session, surroundings);
+    let mut search = AbsenceSearch::new(&mut cx.evaluator.session, context);
 
     let mut reasons = DeletionReasons::default();
     let mut chains = Vec::new();
@@ -150,7 +150,10 @@ fn excluded_fields(sources: &SourceMap, packages: &[Package]) -> Vec<ExcludedFie
 
     let mut fields = Vec::new();
     for (id, source) in sources.iter() {
-        let is_cue = source.path().extension().is_some_and(|one| one == "cue");
+        let is_cue = source
+            .path()
+            .extension()
+            .is_some_and(|extension| extension == "cue");
         let text = source.text();
         if included.contains(&id)
             || !is_cue
@@ -188,7 +191,8 @@ fn fields_of(file: &mut File, attribute: Span) -> Vec<ExcludedField> {
     });
     fields.sort_by_key(|(whole, _)| whole.start);
 
-    // Each entry has the end of a field that contains the next one, and its path.
+    // Put the path of the enclosing field in front of each label. The stack has the end offset and
+    // the path of each field that contains the current field, outermost first.
     let mut enclosing: Vec<(u32, Vec<Option<String>>)> = Vec::new();
     for (whole, field) in &mut fields {
         enclosing.retain(|(end, _)| *end > whole.start);

@@ -6,8 +6,8 @@
 //! 2. [`IgnoredAttributes`] compares the ignored attributes that were read with the objects.
 //! 3. [`InstanceQueue`] emits the provider instances whose configuration is evaluated.
 //! 4. [`BodyQueue`] emits the resources whose configuration is evaluated, each after its instance.
-//! 5. [`QuestionRouter`] emits what the evaluator needs from the engine. An answer wakes what waited for
-//!    it.
+//! 5. [`QuestionRouter`] emits what the evaluator needs from the engine. An answer wakes what
+//!    waited for it.
 //! 6. [`Mounts`] evaluates Terraform's modules. It gets their inputs after step 3, and answers the
 //!    questions about their outputs.
 //!

@@ -83,8 +83,8 @@ pub(super) fn expressions(
     Ok(values)
 }
 
-/// Whether a result of [`expressions`] stands for a YAML file without any document. No data decodes
-/// to a binary expression.
+/// Whether a result of [`expressions`] stands for a YAML file without any document. Such a file
+/// gives `*null | _`, and real data never decodes to a binary expression.
 pub(super) fn is_missing_document(value: &Expression) -> bool {
     matches!(value, Expression::Binary(_))
 }

@@ -52,7 +52,7 @@ impl Stages {
     }
 
     /// The error for a name that is not listed. `by` says where the name comes from.
-    fn unknown(&self, StageChoice { name, by }: &StageChoice) -> Diagnostic {
+    fn unknown_stage_error(&self, StageChoice { name, by }: &StageChoice) -> Diagnostic {
         let near = suggestion(name, self.names.iter().map(String::as_str));
         let help = format!("{near} $settings.stages lists {}", self.names.join(", "));
         Diagnostic::error(
@@ -66,9 +66,9 @@ impl Stages {
 /// The name of a stage, and what has chosen it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StageChoice {
-    /// The name, which may not be that of a stage.
+    /// The name as it was given. The root may not list such a stage.
     pub name: String,
-    /// An option or an environment variable, for messages.
+    /// The option or the environment variable that has given the name, for messages.
     pub by: String,
 }
 
@@ -164,15 +164,18 @@ impl Reader {
             };
         };
 
+        // The environment counts only if neither the command line nor a tag chooses a stage.
         let mut choices = self.take_stage_tags(&stages);
         choices.splice(..0, self.stage_request.required.clone());
         if choices.is_empty() {
-            let of_tag = self.injector.defaults.named(Stages::TAG);
+            let from_tag_variable = self.injector.defaults.named(Stages::TAG);
             choices.extend(self.stage_request.fallback.clone());
-            choices.extend(of_tag.map(|name| StageChoice::new(name, "PRAVO_TAG_STAGE")));
+            choices.extend(from_tag_variable.map(|name| StageChoice::new(name, "PRAVO_TAG_STAGE")));
         }
-        if let Some(unknown) = choices.iter().find(|one| !stages.contains(&one.name)) {
-            return Err(stages.unknown(unknown));
+
+        // All choices have to name the same listed stage.
+        if let Some(unknown) = choices.iter().find(|choice| !stages.contains(&choice.name)) {
+            return Err(stages.unknown_stage_error(unknown));
         }
         if let Some(first) = choices.first() {
             if let Some(other) = choices.iter().find(|other| other.name != first.name) {
@@ -245,7 +248,7 @@ fn listed_stages(files: &[File]) -> Result<Option<Stages>, Diagnostic> {
         let name = literals::text(default).map_err(|_| not_literal(DEFAULT_STAGE, Some(at)))?;
         if !stages.contains(&name) {
             let choice = StageChoice::new(&name, "$settings.default_stage");
-            return Err(stages.unknown(&choice).at(at, ""));
+            return Err(stages.unknown_stage_error(&choice).at(at, ""));
         }
         stages.default = Some(name);
     }
@@ -264,7 +267,10 @@ fn setting<'a>(files: &'a [File], name: &str) -> Result<Option<&'a Expression>, 
         let Some((_, value)) = written else {
             continue;
         };
-        if file.leading_attributes().any(|one| one.name() == "if") {
+        if file
+            .leading_attributes()
+            .any(|attribute| attribute.name() == "if")
+        {
             return Err(not_literal(name, Some(value.span())));
         }
         return Ok(Some(value));

@@ -365,8 +365,8 @@ impl TagInjector {
     /// input of the plan like any other tag.
     fn values(&mut self, request: &Request) -> Vec<String> {
         let mut found = Vec::new();
-        let of_stage = self.stage.clone().map(|stage| (stage, None));
-        for (name, value) in self.tags.values.iter().chain(&of_stage) {
+        let stage_as_tag = self.stage.clone().map(|stage| (stage, None));
+        for (name, value) in self.tags.values.iter().chain(&stage_as_tag) {
             let text = match value {
                 Some(value) if *name == request.name => value,
                 None if *name == request.name && request.kind == "bool" => "true",

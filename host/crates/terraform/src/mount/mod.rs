@@ -83,7 +83,7 @@ pub use self::arguments::block_labels;
 #[doc(hidden)]
 pub use self::compatibility::{INCOMPATIBLE, ONLY_IN_A_ROOT};
 use self::create_first::CreateFirst;
-pub use self::deletions::Removal;
+pub use self::deletions::DeletionExplanation;
 use self::expansion::BlockInstances;
 use self::explain::SourceBlock;
 use self::functions::{Call, FunctionCalls};

@@ -94,7 +94,8 @@ mod tests {
 
     #[test]
     fn names_have_the_numbers_of_cue() {
-        let (mut suffixes, mut used) = (SuffixGenerator::default(), HashSet::new());
+        let mut suffixes = SuffixGenerator::default();
+        let mut used = HashSet::new();
         for expected in ["X", "X_1", "X_2", "X_3", "X_4", "X_A", "X_9", "X_D"] {
             let name = suffixes.name("X", |name| !used.contains(name));
             assert_eq!(name, expected);

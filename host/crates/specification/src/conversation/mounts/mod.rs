@@ -21,7 +21,7 @@ use pravo_model::front_end::Event;
 use pravo_model::specification::{Answer, InstanceId, QuestionId, QuestionKind};
 use pravo_model::{self as model, Address, Path};
 use pravo_terraform::hcl::value::{Name, Value};
-use pravo_terraform::mount::{Mount, Numbers, Removal, Slot, Trace, Traced, Turn};
+use pravo_terraform::mount::{DeletionExplanation, Mount, Numbers, Slot, Trace, Traced, Turn};
 use pravo_terraform::values::{MarkedPaths, to_model};
 
 use self::claims::AddressClaims;
@@ -322,7 +322,7 @@ impl Mounts {
         cx: &Context,
         deleted: &DeletedResource,
         query: &DeletionQuery<'_>,
-    ) -> Option<Removal> {
+    ) -> Option<DeletionExplanation> {
         let called = self.started.iter().find(|(id, _)| {
             let registered = cx.registry.mount(**id);
             registered.called.is_some() && registered.address.contains(&deleted.address)

@@ -27,7 +27,7 @@ const UNFINISHED: &[&str] = &[
     "size: _table.b",
 ];
 
-/// Those of them that make a definition invalid, whether or not anything uses it.
+/// Parts of the `UNFINISHED` variants that make a definition invalid, even if nothing uses it.
 const INVALID: &[&str] = &["#First:", "x: y: x", "#Tree:", "all: {", "deep:"];
 
 fn each_variant(uses: &[&str]) -> String {

@@ -20,7 +20,7 @@ use crate::address::{InstancePath, Key, ModulePath, Quoted, ResourceName};
 use crate::config::Repetition;
 
 /// Why a mount has no instance at an address.
-pub struct Removal {
+pub struct DeletionExplanation {
     pub reason: TerraformReason,
     pub chain: ReasonChain,
     /// Whether only the form of the address suggests that it was ever in a project's `.tf` files.
@@ -50,7 +50,7 @@ impl Mount {
         deleted: &DeletedResource,
         sources: &SourceMap,
         is_secret: &dyn Fn(&str) -> bool,
-    ) -> Option<Removal> {
+    ) -> Option<DeletionExplanation> {
         let tree = &self.setup.tree;
         let recorded = self.path_of(deleted)?;
         let path = self
@@ -64,7 +64,7 @@ impl Mount {
         } else {
             self.explain_lost_block(&recorded, &path, &mut writer)
         };
-        Some(Removal {
+        Some(DeletionExplanation {
             reason,
             chain: writer.finish(),
             may_be_from_cue: !is_declared && path == recorded && self.setup.address.is_none(),
@@ -220,39 +220,48 @@ impl Mount {
         let prefix = self.prefix(ModuleId::TOP, []);
         let segments = segments.strip_prefix(prefix.as_slice())?;
 
-        let reading = |before_key: &[Segment], key: Option<Key>| {
-            let [
-                modules @ ..,
-                Segment::Field(type_name),
-                Segment::Field(name),
-            ] = before_key
-            else {
-                return None;
-            };
-            if *type_name != deleted.type_name {
-                return None;
-            }
-            let resource = ResourceName {
-                kind: Kind::Resource,
-                type_name: type_name.as_str().into(),
-                name: name.as_str().into(),
-            };
-            Some(InstancePath {
-                module: self.module_path_of(modules)?,
-                resource,
-                key,
-            })
-        };
-
         let (last, before_last) = segments.split_last()?;
-        let with_key = key_of(last).and_then(|key| reading(before_last, Some(key)));
+        let with_key =
+            key_of(last).and_then(|key| self.instance_path_of(before_last, Some(key), deleted));
         match with_key {
             Some(path) if self.setup.tree.repetition(&path).is_some() => Some(path),
-            with_key => reading(segments, None).or(with_key),
+            with_key => self.instance_path_of(segments, None, deleted).or(with_key),
         }
     }
 
-    /// Reads `segments` as a path of module instances. A name after that of a call is a key if the
+    /// Reads `before_key` as module instances followed by the type and the name of a resource.
+    /// Returns `None` if the segments have another form, or if the type is not that of `deleted`.
+    fn instance_path_of(
+        &self,
+        before_key: &[Segment],
+        key: Option<Key>,
+        deleted: &DeletedResource,
+    ) -> Option<InstancePath> {
+        let [
+            modules @ ..,
+            Segment::Field(type_name),
+            Segment::Field(name),
+        ] = before_key
+        else {
+            return None;
+        };
+        if *type_name != deleted.type_name {
+            return None;
+        }
+
+        let resource = ResourceName {
+            kind: Kind::Resource,
+            type_name: type_name.as_str().into(),
+            name: name.as_str().into(),
+        };
+        Some(InstancePath {
+            module: self.module_path_of(modules)?,
+            resource,
+            key,
+        })
+    }
+
+    /// Reads `segments` as a path of module instances. A name that follows a call is a key if the
     /// call has `for_each`, or has had it.
     fn module_path_of(&self, mut segments: &[Segment]) -> Option<ModulePath> {
         let mut path = ModulePath::default();
@@ -285,6 +294,7 @@ impl Mount {
     }
 }
 
+/// Explains an address whose `key` does not suit the way in which its block is now repeated.
 fn wrong_repetition(
     block: &RepeatedBlock<'_>,
     key: Option<&Key>,

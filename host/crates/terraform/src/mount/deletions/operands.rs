@@ -9,13 +9,13 @@ use pravo_hcl::value::Value;
 const MAXIMUM_NESTING: u8 = 16;
 
 /// Gives the value of a reference, if that is known.
-pub(super) type Lookup<'l> = &'l dyn Fn(&Reference<'_>) -> Option<Value>;
+pub(super) type ReferenceLookup<'l> = &'l dyn Fn(&Reference<'_>) -> Option<Value>;
 
 /// The references of an expression. If some operands of `&&` or `||` are known to decide it alone,
 /// the references of the other operands are left out.
 pub(super) fn deciding_references<'e>(
     expression: &'e Expression,
-    lookup: Lookup<'_>,
+    lookup: ReferenceLookup<'_>,
     nesting: u8,
 ) -> Vec<Reference<'e>> {
     let parts: Vec<&Expression> = match &expression.kind {
@@ -72,12 +72,12 @@ fn deciding_truth(rest: &[(Operator, Expression)]) -> Option<bool> {
     }
 }
 
-fn truth_of(expression: &Expression, lookup: Lookup<'_>, nesting: u8) -> Option<bool> {
+fn truth_of(expression: &Expression, lookup: ReferenceLookup<'_>, nesting: u8) -> Option<bool> {
     value_of(expression, lookup, nesting + 1)?.as_bool()
 }
 
 /// The value of a literal, a reference, or a comparison or a logical operation of those.
-fn value_of(expression: &Expression, lookup: Lookup<'_>, nesting: u8) -> Option<Value> {
+fn value_of(expression: &Expression, lookup: ReferenceLookup<'_>, nesting: u8) -> Option<Value> {
     match &expression.kind {
         _ if nesting >= MAXIMUM_NESTING => None,
         ExpressionKind::Literal(value) => Some(value.clone()),
@@ -95,7 +95,7 @@ fn value_of(expression: &Expression, lookup: Lookup<'_>, nesting: u8) -> Option<
 fn outcome_of(
     first: &Expression,
     rest: &[(Operator, Expression)],
-    lookup: Lookup<'_>,
+    lookup: ReferenceLookup<'_>,
     nesting: u8,
 ) -> Option<bool> {
     if let Some(deciding) = deciding_truth(rest) {

@@ -22,14 +22,16 @@ const MAXIMUM_DEPTH: u8 = 12;
 /// Longer strings are only called a string, and longer code is only named by its place.
 const LONGEST_STRING: usize = 80;
 
+/// Writes the steps that explain the deletion of one resource, and keeps secrets out of them.
 pub(super) struct ChainWriter<'a> {
     mount: &'a Mount,
     sources: &'a SourceMap,
     is_secret: &'a dyn Fn(&str) -> bool,
     chain: ReasonChain,
     depth: u8,
+    /// The references that already have a step, each with its module instance.
     described: HashSet<(ModuleId, String)>,
-    /// Set below an expression that reads a secret, since its other operands may equal that.
+    /// Set below an expression that reads a secret, since its other operands may equal the secret.
     hides_values: bool,
 }
 
@@ -59,7 +61,8 @@ struct ReadValue<'a> {
     item: Option<NodeItem>,
     value: Option<&'a Value>,
     is_secret: bool,
-    /// A provider does not mark every secret that it reads.
+    /// Whether the value depends on a resource. Such strings are not shown, because a provider does
+    /// not mark every secret that it reads.
     is_from_provider: bool,
 }
 
@@ -189,8 +192,8 @@ impl<'a> ChainWriter<'a> {
         Some(format!("`{text}`"))
     }
 
-    /// The value of a reference that consists of names. There is none near a secret, since the
-    /// choice of the operands that are shown would give that away.
+    /// The value of a reference that consists of names. Returns `None` below an expression that
+    /// reads a secret, since the choice of the operands that are shown would give the secret away.
     fn public_value(&self, scope: ExpressionContext, reference: &Reference<'_>) -> Option<Value> {
         if self.hides_values || reference.steps.iter().any(|step| step.name().is_none()) {
             return None;
@@ -303,7 +306,7 @@ impl<'a> ChainWriter<'a> {
 
         Some(match item {
             NodeItem::Variable(name) | NodeItem::ValidVariable(name) => {
-                self.variable(module, name)?
+                self.definition_of_variable(module, name)?
             }
             NodeItem::Local(name) => computed(module, &declarations.locals.get(name)?.value),
             NodeItem::CallOutputs(call, output) => {
@@ -323,7 +326,7 @@ impl<'a> ChainWriter<'a> {
 
     /// Where the variable `name` of a module instance gets its value: from an input, from an
     /// argument of the call, or from its default.
-    fn variable(&self, module: ModuleId, name: &Name) -> Option<Definition<'a>> {
+    fn definition_of_variable(&self, module: ModuleId, name: &Name) -> Option<Definition<'a>> {
         let mount = self.mount;
         let instance = mount.modules.get(module);
         let declared = instance.tree.module.variables.get(name)?.span;
@@ -357,7 +360,7 @@ impl<'a> ChainWriter<'a> {
         })
     }
 
-    /// A value from the command line or the environment is in a source that is no file.
+    /// Whether a span is in a file, and not in a value from the command line or the environment.
     fn is_in_file(&self, span: Span) -> bool {
         let source = self.sources.get(span.file);
         let extension = source.and_then(|source| source.path().extension()?.to_str());
