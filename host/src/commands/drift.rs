@@ -76,7 +76,7 @@ async fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
             format.view,
         ));
     } else {
-        // Drift that an earlier apply may have caused is listed last, in other words.
+        // Drift that an earlier apply may have caused is listed last, and is worded differently.
         let all = report.drift.iter().cloned();
         let (own, outside): (Vec<_>, Vec<_>) =
             all.partition(|drift| affected.contains(&drift.address));

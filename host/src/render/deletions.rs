@@ -16,9 +16,10 @@ const STEPS_IN_A_PLAN: usize = 10;
 /// How much of an explanation is shown.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ExplanationExtent {
-    /// The first deletion with a cause has the most important steps, and the others refer to it.
+    /// Of the deletions with the same cause, the first shows the most important steps, and the
+    /// others refer to the first.
     Brief,
-    /// The same, with all steps.
+    /// Like `Brief`, but the first deletion shows all steps.
     Whole,
     /// Each deletion has all steps, for a reader who sees one at a time.
     Repeated,

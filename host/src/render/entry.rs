@@ -394,7 +394,8 @@ impl PlanEntry {
         }
         lines.extend(self.address_lines(4, columns));
 
-        // In an update, an attribute that becomes unknown is the change itself, so it keeps its line.
+        // In an update, an attribute that becomes unknown is the change itself, so it keeps its
+        // own line.
         let mut body = self.body.clone();
         if self.sign != Sign::Change {
             body.fold_unknowns(columns.saturating_sub(6 + "+ ".len()));
@@ -426,7 +427,7 @@ impl PlanEntry {
             .collect()
     }
 
-    /// The verb and the subject, followed by as much of the type and the cause as fits in `columns`.
+    /// The verb and the subject, followed by as much of the type and cause as fits in `columns`.
     pub fn summary_line(&self, columns: usize) -> Line {
         let about = if self.about.is_empty() {
             String::new()

@@ -88,7 +88,7 @@ impl Line {
         }
     }
 
-    /// Makes the text from the byte `start` on red, because it tells of a deletion or a replacement.
+    /// Colours the text red from the byte `start` to its end, to mark a deletion or a replacement.
     pub fn alarm_from(&mut self, start: usize) {
         self.highlights.push(Highlight {
             bytes: start..self.text.len(),

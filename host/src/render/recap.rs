@@ -18,7 +18,7 @@ use super::wrap::wrap;
 /// How many deletions and replacements are listed.
 const MOST_LISTED: usize = 10;
 
-/// How many of them each root may list, however many roots there are.
+/// Each root may list at least this many deletions and replacements, however many roots there are.
 const LEAST_LISTED: usize = 2;
 
 /// The width of the line that sets the last screen apart.
@@ -71,7 +71,8 @@ fn root_text(root: PlannedRoot<'_>, most_listed: usize, format: PlanFormat) -> S
     lines.join("\n") + "\n"
 }
 
-/// The line about what else a reader has to scroll up for, if there is anything.
+/// A line that says whether the plan is partial, and counts the errors, warnings and held-back
+/// resources further up. `None` if there is nothing to say.
 fn caveats(plan: &Plan) -> Option<String> {
     let mut sentences = Vec::new();
     if plan.is_partial() {

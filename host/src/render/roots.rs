@@ -332,26 +332,27 @@ pub(crate) fn results_text(
 
 /// The last line of an apply with `--json`. `results` is `None` if the apply has not started.
 pub(crate) fn results_json(results: Option<&[RootResult]>) -> Json {
-    let root_json = |root: &RootResult| {
-        let status = match root.outcome {
-            RootOutcome::Applied => "applied",
-            RootOutcome::Unchanged => "unchanged",
-            RootOutcome::Failed => "failed",
-            RootOutcome::NotApproved => "not_approved",
-            RootOutcome::HeldBack | RootOutcome::Skipped => "skipped",
-        };
-        json!({
-            "root": root.name,
-            "status": status,
-            "waits_for": root.waits_for,
-            "summary": root.summary,
-        })
-    };
     let is_complete = |root: &RootResult| root.outcome.is_complete();
     json!({
         "type": "roots_summary",
-        "roots": results.unwrap_or_default().iter().map(root_json).collect::<Json>(),
+        "roots": results.unwrap_or_default().iter().map(result_json).collect::<Json>(),
         "complete": results.is_some_and(|results| results.iter().all(is_complete)),
+    })
+}
+
+fn result_json(root: &RootResult) -> Json {
+    let status = match root.outcome {
+        RootOutcome::Applied => "applied",
+        RootOutcome::Unchanged => "unchanged",
+        RootOutcome::Failed => "failed",
+        RootOutcome::NotApproved => "not_approved",
+        RootOutcome::HeldBack | RootOutcome::Skipped => "skipped",
+    };
+    json!({
+        "root": root.name,
+        "status": status,
+        "waits_for": root.waits_for,
+        "summary": root.summary,
     })
 }
 
@@ -428,7 +429,8 @@ pub(crate) fn markdown(plan: &RepositoryPlan, sections: &[MarkdownSection]) -> S
     let mut text = format!("## {}\n\n", markdown_title(plan, sections));
     text.push_str(&markdown_table(plan));
 
-    // The roots that destroy something get room first. Summaries come before any diff.
+    // Each root gets its summary if that fits. A second pass then replaces summaries with whole
+    // diffs while there is room. In both passes, the roots that destroy something come first.
     let mut by_importance: Vec<usize> = (0..sections.len()).collect();
     by_importance.sort_by_key(|index| !sections[*index].is_destructive);
     let mut room = COMMENT_BYTES.saturating_sub(text.len());

@@ -25,7 +25,8 @@ const STAGELESS_COMMANDS: [&str; 9] = [
 /// The words with which a sentence asks the reader to use the command that follows.
 const REQUESTS: [&str; 6] = ["run", "run:", "see", "use", "with", "with:"];
 
-/// The phrases with which a line sends the reader to a state that the given stage does not choose.
+/// Phrases that show that a line advises a command for another state. Such a line must not get the
+/// current `--stage`.
 const OTHER_STATES: [&str; 3] = ["another stage", "that directory", "that root"];
 
 /// Which of the commands in a text are advice.

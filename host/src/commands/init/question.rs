@@ -37,8 +37,8 @@ impl<'a> ApprovalQuestion<'a> {
         !self.approves_all && self.context.terminal.can_ask() && std::io::stderr().is_terminal()
     }
 
-    /// Whether the question appears right below the standard output, which then need not have the
-    /// same lines.
+    /// Whether the question appears right below the standard output on the same screen. The output
+    /// can then leave out the lines that the question has.
     pub(crate) fn is_below_output(&self) -> bool {
         self.is_for_person() && std::io::stdout().is_terminal()
     }

@@ -12,8 +12,8 @@ use pravo_workspace::repository::{
 use pravo_workspace::{Applied, CheckedPlan, Error, FollowUp, Loader, Observer};
 use serde_json::json;
 
-use super::console::{Console, locked};
-use super::planning::{Review, task_for};
+use super::console::{SharedTerminal, locked};
+use super::planning::{ReviewPrinter, task_for};
 use super::{RootSelection, base_loader, plan_options, policies};
 use crate::commands::apply::{self, Apply, Destroy};
 use crate::commands::planning::{self, Detail, Planning};
@@ -73,7 +73,7 @@ pub(super) async fn run(context: &CommandContext, mut request: ApplyRequest<'_>)
             .format(&context.terminal, request.planning.show_sensitive),
         is_saved: saved.is_some(),
         request,
-        console: Console::new(context.terminal.clone()),
+        console: SharedTerminal::new(context.terminal.clone()),
         terminals: Mutex::default(),
     };
     let results = match saved {
@@ -115,7 +115,7 @@ struct RepositoryApply<'a> {
     request: ApplyRequest<'a>,
     format: PlanFormat,
     is_saved: bool,
-    console: Arc<Console>,
+    console: Arc<SharedTerminal>,
     /// The terminal of each root that has had a turn, which holds its postponed warnings.
     terminals: Mutex<BTreeMap<String, Arc<Terminal>>>,
 }
@@ -139,7 +139,7 @@ impl RepositoryApply<'_> {
         let task = task_for(request.is_destroy);
         let repository = request.selection.find(context, &base, task)?;
 
-        let review = Review::new(&context.terminal, self.format, request.is_json);
+        let review = ReviewPrinter::new(&context.terminal, self.format, request.is_json);
         review.set_roots(&repository);
         self.console.set_roots(&repository);
         let plan = repository.plan(&options, PlanKeeping::Apply, &review)?;

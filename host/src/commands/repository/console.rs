@@ -19,18 +19,18 @@ enum Printed {
     Json(Json),
 }
 
-/// The terminal, as the roots share it.
+/// The terminal that all roots of a command write to.
 #[derive(Debug)]
-pub(super) struct Console {
+pub(super) struct SharedTerminal {
     terminal: Arc<Terminal>,
-    /// During a question, what the other roots have printed.
+    /// The output of other roots that is held back during a question. `None` at any other time.
     held: Mutex<Option<Vec<Printed>>>,
     questions: tokio::sync::Mutex<()>,
     /// The roots whose advice must not repeat the command's `--stage`.
     roots_without_stage: Mutex<BTreeSet<String>>,
 }
 
-impl Console {
+impl SharedTerminal {
     pub(super) fn new(terminal: Arc<Terminal>) -> Arc<Self> {
         Arc::new(Self {
             terminal,
@@ -99,7 +99,7 @@ impl Printed {
 /// Adds the name of a root to each of its lines and JSON documents.
 #[derive(Debug)]
 struct NamedOutput {
-    console: Arc<Console>,
+    console: Arc<SharedTerminal>,
     root: String,
 }
 
@@ -124,7 +124,7 @@ impl Redirection for NamedOutput {
     }
 }
 
-/// What a root has printed, for later.
+/// The output of a root, which is kept to be printed later in one piece.
 #[derive(Debug, Default)]
 pub(super) struct RecordedOutput {
     texts: Mutex<Vec<Printed>>,

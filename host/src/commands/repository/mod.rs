@@ -17,7 +17,7 @@ use pravo_workspace::{Loader, PlanOptions};
 use serde_json::{Value as Json, json};
 
 use self::applying::ApplyRequest;
-use self::console::{Console, RecordedOutput};
+use self::console::{RecordedOutput, SharedTerminal};
 use super::drift::{self, Drift};
 use super::init::{self, Init};
 use super::planning::Planning;
@@ -165,7 +165,8 @@ fn plan_options(context: &CommandContext, planning: &Planning) -> Result<PlanOpt
     Ok(options)
 }
 
-/// Fails if any of these options, each with whether it was given, was given.
+/// Refuses options that need a single root. Each pair has the name of an option, and whether the
+/// user has given that option.
 fn refuse_options(options: &[(&str, bool)]) -> Result<(), Failure> {
     let Some((name, _)) = options.iter().find(|(_, is_given)| *is_given) else {
         return Ok(());
@@ -198,7 +199,7 @@ async fn initialise(context: &CommandContext, arguments: &Init) -> Outcome {
     let base = context.loader(&arguments.evaluation);
     let repository = selection.find(context, &base, RepositoryTask::Init)?;
 
-    let console = Console::new(terminal.clone());
+    let console = SharedTerminal::new(terminal.clone());
     console.set_roots(&repository);
 
     let mut rows = Vec::new();
@@ -232,7 +233,7 @@ async fn initialise(context: &CommandContext, arguments: &Init) -> Outcome {
     Ok(Done::Success)
 }
 
-/// Runs `init` in one root. A synced project also gets the backend that Terraform mode would select.
+/// Runs `init` in one root. For a synced project, also selects the backend as Terraform mode does.
 async fn initialise_root(context: &CommandContext, arguments: &Init) -> Outcome {
     let done = init::run(context, arguments).await?;
     if done == Done::Success && arguments.uses_state() {
@@ -250,7 +251,7 @@ pub(super) fn create_states(
     let terminal = &context.terminal;
     let base = context.loader(evaluation);
     let repository = selection.find(context, &base, RepositoryTask::Change)?;
-    let console = Console::new(terminal.clone());
+    let console = SharedTerminal::new(terminal.clone());
     console.set_roots(&repository);
 
     let results = repository.run_unordered(async |name, loader| match loader {
@@ -290,7 +291,7 @@ fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
     let repository = arguments
         .roots
         .find(context, &base, RepositoryTask::Change)?;
-    let console = Console::new(terminal.clone());
+    let console = SharedTerminal::new(terminal.clone());
     console.set_roots(&repository);
 
     let results = repository.run_unordered(async |name, loader| {
@@ -331,7 +332,10 @@ fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
             Done::Success => rows.push(TableRow::remark(name, "no drift")),
             other => {
                 rows.push(TableRow::problem(name, status));
-                done = if done == Done::Failed { done } else { other };
+                // In the exit code, a failure takes precedence over drift.
+                if done != Done::Failed {
+                    done = other;
+                }
             }
         }
 

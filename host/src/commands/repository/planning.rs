@@ -9,7 +9,7 @@ use pravo_workspace::repository::{
 };
 use pravo_workspace::{CheckedPlan, Error, Loader, check_plan_destination};
 
-use super::console::{Console, RecordedOutput, locked};
+use super::console::{RecordedOutput, SharedTerminal, locked};
 use super::{base_loader, plan_options, refuse_options};
 use crate::commands::plan::Plan;
 use crate::commands::planning::{self, failed_document};
@@ -42,7 +42,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
     let repository = arguments.roots.find(context, &base, task)?;
     let show_sensitive = arguments.planning.show_sensitive;
     let format = arguments.detail.format(&context.terminal, show_sensitive);
-    let review = Review::new(&context.terminal, format, arguments.json);
+    let review = ReviewPrinter::new(&context.terminal, format, arguments.json);
     review.set_roots(&repository);
     let plan = repository.plan(&options, keeping, &review)?;
     review.print_plans(&plan);
@@ -88,7 +88,7 @@ pub(super) fn show_saved(
     let terminal = &context.terminal;
     let base = context.loader(&arguments.evaluation);
     let format = arguments.detail.format(terminal, arguments.show_sensitive);
-    let review = Review::new(terminal, format, arguments.json);
+    let review = ReviewPrinter::new(terminal, format, arguments.json);
     let mut sections = Vec::new();
     for root in &saved.roots {
         let Some(plan) = saved.plan_of(root, &base)? else {
@@ -111,19 +111,19 @@ pub(super) fn show_saved(
 }
 
 /// Collects the plans of the roots as they arrive, to print them in the order of the roots.
-pub(super) struct Review {
+pub(super) struct ReviewPrinter {
     terminal: Arc<Terminal>,
-    console: Arc<Console>,
+    console: Arc<SharedTerminal>,
     format: PlanFormat,
     is_json: bool,
     outputs: Mutex<BTreeMap<String, Arc<RecordedOutput>>>,
 }
 
-impl Review {
+impl ReviewPrinter {
     pub(super) fn new(terminal: &Arc<Terminal>, format: PlanFormat, is_json: bool) -> Self {
         Self {
             terminal: terminal.clone(),
-            console: Console::new(terminal.clone()),
+            console: SharedTerminal::new(terminal.clone()),
             format,
             is_json,
             outputs: Mutex::default(),
@@ -185,18 +185,19 @@ impl Review {
             }
         }
 
-        if !self.is_json {
-            recorder.print(&roots::unknown_outputs_text(root));
-        } else {
-            // An empty list of changes must not be mistaken for a plan.
+        if self.is_json {
+            // Only the diagnostics are kept, because the document's empty list of changes could be
+            // mistaken for a plan.
             let diagnostics = failed_document(&failure)["diagnostics"].take();
             recorder.json(&diagnostics);
+        } else {
+            recorder.print(&roots::unknown_outputs_text(root));
         }
         recorder.report(&failure.diagnostics, &failure.sources);
     }
 }
 
-impl PlanObserver for Review {
+impl PlanObserver for ReviewPrinter {
     fn connect(&self, root: &str, loader: Loader) -> Loader {
         let terminal = self.console.terminal_of(root);
         let observer = Arc::new(QuietObserver::new(terminal.clone()));

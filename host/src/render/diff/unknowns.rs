@@ -9,8 +9,8 @@ use crate::render::wrap::width;
 const BLOCK_INDENT: usize = 4;
 
 impl Diff {
-    /// Replaces the unknown attributes of each block with one line of at most `columns`, which names
-    /// as many of them as fit.
+    /// Replaces the unknown attributes of each block with one line of at most `columns`, which
+    /// names as many of them as fit.
     pub fn fold_unknowns(&mut self, columns: usize) {
         fold(&mut self.nodes, columns);
         // The remaining attributes need not line up with those that are gone.

@@ -1,6 +1,6 @@
 //! The Rust SDK as crates that build outside pravo's workspace.
 //!
-//! The copy keeps the layout of the repository, because projects refer to the crates by their paths.
+//! The copy keeps the repository's layout, because projects refer to the crates by their paths.
 //! The build script has already left out the host's code and the crates' own tests.
 
 use pravo_diag::Diagnostic;

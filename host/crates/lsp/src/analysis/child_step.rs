@@ -18,7 +18,8 @@ pub(super) enum ChildStep<'a> {
     Each,
 }
 
-/// The step from the vertex of a node's parent to its own, unless they are the same.
+/// The step from the vertex of `parent` to the vertex of `node`. `None` if both nodes belong to the
+/// same vertex.
 pub(super) fn step_to<'a>(node: Node<'a>, parent: Node<'a>) -> Option<ChildStep<'a>> {
     match (node.field().map(|field| &field.label), parent.kind()) {
         (Some(Label::Named(key)), _) => Some(ChildStep::Field(key.clone())),
@@ -40,7 +41,7 @@ pub(super) fn step_to<'a>(node: Node<'a>, parent: Node<'a>) -> Option<ChildStep<
 }
 
 /// The elements of a list literal that may be at a step.
-pub(super) fn elements<'a>(
+pub(super) fn elements_at<'a>(
     list: Node<'a>,
     step: &ChildStep<'a>,
 ) -> impl Iterator<Item = Node<'a>> + use<'a> {
@@ -65,9 +66,14 @@ pub(super) fn elements<'a>(
     ids.into_iter().map(move |id| list.at(id))
 }
 
-/// Whether a pattern or a field with a computed label may apply at a step. A label that could be
-/// anything is taken to be none of the declared ones.
-pub(super) fn applies<'a>(template: Node<'a>, step: &ChildStep<'a>, is_declared: bool) -> bool {
+/// Whether a pattern or a field with a computed label may apply at a step. `is_declared` says
+/// whether the struct declares the step's field by name. A computed label that could be anything
+/// is assumed not to name such a field.
+pub(super) fn may_apply_at<'a>(
+    template: Node<'a>,
+    step: &ChildStep<'a>,
+    is_declared: bool,
+) -> bool {
     match (template.field().map(|field| &field.label), step) {
         (_, ChildStep::Each) => true,
         (_, ChildStep::Template(own)) if *own == template => true,
@@ -88,7 +94,7 @@ pub(super) fn applies<'a>(template: Node<'a>, step: &ChildStep<'a>, is_declared:
     }
 }
 
-/// Whether a pattern may match a name, or one that is not known.
+/// Whether a pattern may match `name`, which is `None` if the name is not known.
 fn matches_name(pattern: Node<'_>, name: Option<&str>) -> bool {
     match (pattern.kind(), name) {
         (Kind::All(operands), _) => operands
@@ -110,21 +116,20 @@ fn matches_bound(bound: &str, name: &str) -> Option<bool> {
     let operand = literal::plain_string(operand.trim())?;
     let unanchored = operand.strip_prefix('^').unwrap_or(&operand);
     let text = unanchored.strip_suffix('$').unwrap_or(unanchored);
-    let is_match = text
+    let is_plain = text
         .chars()
-        .all(|c| c.is_alphanumeric() || "_-".contains(c))
-        .then(
-            || match (operand.starts_with('^'), operand.ends_with('$')) {
-                (true, true) => name == text,
-                (true, false) => name.starts_with(text),
-                (false, true) => name.ends_with(text),
-                (false, false) => name.contains(text),
-            },
-        );
+        .all(|c| c.is_alphanumeric() || "_-".contains(c));
+    let is_match = match (operand.starts_with('^'), operand.ends_with('$')) {
+        (true, true) => name == text,
+        (true, false) => name.starts_with(text),
+        (false, true) => name.ends_with(text),
+        (false, false) => name.contains(text),
+    };
+
     match operator {
         "!=" => Some(name != operand),
-        "=~" => is_match,
-        "!~" => is_match.map(|is_match| !is_match),
+        "=~" if is_plain => Some(is_match),
+        "!~" if is_plain => Some(!is_match),
         _ => None,
     }
 }

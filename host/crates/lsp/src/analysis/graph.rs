@@ -8,7 +8,7 @@ use pravo_cue::builtin::{Function, Package};
 use pravo_cue::{Map, Set};
 use pravo_model::Segment;
 
-use super::child_step::{ChildStep, applies, elements, step_to};
+use super::child_step::{ChildStep, elements_at, may_apply_at, step_to};
 use super::packages::{Imported, META, PackageArena};
 use super::shape::{NameFacts, Shape};
 use super::tree::{Binding, Key, Kind, Label, Node, Tree};
@@ -550,7 +550,7 @@ impl<'a> Graph<'a> {
             content
                 .templates
                 .iter()
-                .filter(|(template, _)| applies(*template, step, is_declared)),
+                .filter(|(template, _)| may_apply_at(*template, step, is_declared)),
         );
 
         if !self.charge_steps(work) {
@@ -633,7 +633,7 @@ impl<'a> Graph<'a> {
             }
             (Part::List(list, environment), _) => {
                 sources.conjuncts.extend(
-                    elements(*list, step)
+                    elements_at(*list, step)
                         .map(|element| Conjunct::Expression(element, *environment)),
                 );
             }

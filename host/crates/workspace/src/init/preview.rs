@@ -1,9 +1,9 @@
 //! Finds out early what `init` will need approved later, so that it can ask only one question.
 //!
 //! The files, hosts and clusters that the code names are known only once the code is evaluated,
-//! which takes the providers' schemas. To get the schemas before anything is approved, the providers
-//! are started without any permissions, as they are for validation. A preview approves nothing: the
-//! later steps of `init` still run, and ask about whatever the preview has missed.
+//! which takes the providers' schemas. To get the schemas before anything is approved, the
+//! providers are started without any permissions, as they are for validation. A preview approves
+//! nothing: the later steps of `init` still run, and ask about whatever the preview has missed.
 
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -49,7 +49,7 @@ pub(crate) struct RootOutputs {
 
 /// The other roots of a command, as one root sees them.
 pub(crate) trait Publishers: Send + Sync {
-    /// The outputs to use in place of those in a state. `None` if the state has to be read.
+    /// The outputs to use in place of the stored outputs. `None` if the state has to be read.
     ///
     /// # Errors
     /// If the root that owns the state has not had its turn yet.

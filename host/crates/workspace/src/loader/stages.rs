@@ -58,8 +58,8 @@ impl Loader {
         self.parameters.stage.choice(self.environment())
     }
 
-    /// What a reader gets. A test may name its own stage, or run on a directory without stages, so
-    /// `--stage` is only its fallback.
+    /// The stage to request when a root is read. A test may name its own stage, or run on a
+    /// directory without stages, so `--stage` is only a fallback for a test.
     pub(super) fn stage_request(&self) -> StageRequest {
         let request = self.parameters.stage.request_for_list(self.environment());
         if self.purpose.is_test() {
@@ -99,8 +99,8 @@ impl Loader {
     }
 
     /// A loader for each listed stage, with the default stage first. If the operator has chosen a
-    /// stage, or the root has none, this loader is the only one. That is also so if the root cannot
-    /// be read, which the caller then finds out.
+    /// stage, or the root has none, the result is just this loader. The same goes for a root that
+    /// cannot be read, whose error the caller gets when it uses the loader.
     ///
     /// The loaders pass on each warning and note only once among them.
     pub(crate) fn for_each_stage(&self) -> Vec<Self> {

@@ -28,8 +28,8 @@ impl Loader {
     /// Creates an empty state if only the backend block keeps the root from being planned.
     ///
     /// # Errors
-    /// If the root is synced, if its backend has a state or cannot be read, or if there is any other
-    /// sign that the root has had a state.
+    /// If the root is synced, if its backend has a state or cannot be read, or if there is any
+    /// other sign that the root has had a state.
     pub async fn create_first_state(&self) -> Result<FirstState, Error> {
         {
             let project = RootWithState::open(self)?;

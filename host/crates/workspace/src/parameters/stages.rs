@@ -17,7 +17,7 @@ pub enum StageOption {
     Given(String),
     /// One stage of a command that goes through all of them.
     OneOfAll(String),
-    /// Not even `PRAVO_STAGE` counts.
+    /// No stage is requested, even if `PRAVO_STAGE` is set.
     Ignored,
 }
 

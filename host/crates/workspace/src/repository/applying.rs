@@ -17,7 +17,7 @@ use pravo_specification::load::has_package_file_name;
 use pravo_terraform::tree::is_source_name;
 
 use super::links::OutputSource;
-use super::schedule::{Turn, wait_for};
+use super::schedule::{TurnOutcome, wait_for};
 use super::{ApplyObserver, Repository, RepositoryPlan, RootReview, RootStatus};
 use crate::run::plan::provenance;
 use crate::{CheckedPlan, Error, FollowUp, Operation, Reviewer, Workspace};
@@ -27,7 +27,7 @@ use crate::{CheckedPlan, Error, FollowUp, Operation, Reviewer, Workspace};
 pub enum Unreviewed {
     /// The review had no plan for the root.
     Postponed,
-    /// What the plan does that was not shown, or what has changed since. It is not empty.
+    /// What the plan does that was not shown, or what has changed since the review. Never empty.
     Beyond(Vec<String>),
     /// With the real values, the plan violates a policy.
     Violation,
@@ -38,7 +38,7 @@ pub enum Unreviewed {
 pub struct RootResult {
     pub name: String,
     pub outcome: RootOutcome,
-    /// The roots because of which it was skipped or held back. It is empty after an interrupt.
+    /// The roots because of which this root was skipped or held back. Empty after an interrupt.
     pub waits_for: Vec<String>,
     /// What has been done, even if the root has failed.
     pub summary: Summary,
@@ -113,9 +113,9 @@ impl Repository {
         let changed_roots = Mutex::new(BTreeSet::new());
         let changed = || changed_roots.lock().unwrap_or_else(PoisonError::into_inner);
 
-        let results = self.run_in_order(self.direction(), |index, root| {
+        let results = self.run_in_order(self.run_order(), |index, root| {
             let Some(review) = reviews.get(root.name.as_str()) else {
-                return Turn::Stopped(None);
+                return TurnOutcome::Stopped(None);
             };
             let apply = RootApply {
                 repository: self,
@@ -127,25 +127,25 @@ impl Repository {
             };
             let has_new_inputs = !self.links.publishers_of(index).is_disjoint(&changed());
             let Some(result) = apply.run(has_new_inputs) else {
-                return Turn::Again;
+                return TurnOutcome::Again;
             };
             if !result.outcome.is_complete() {
-                return Turn::Stopped(Some(result));
+                return TurnOutcome::Stopped(Some(result));
             }
 
             if result.outcome == RootOutcome::Applied {
                 changed().insert(index);
             }
             self.links.share_outputs(index, OutputSource::Stored);
-            Turn::Passed(Some(result))
+            TurnOutcome::Passed(Some(result))
         })?;
 
         let results = results.into_iter().map(Option::flatten).collect();
         Ok(self.with_skipped_roots(plan, results))
     }
 
-    /// Puts the `results` of the roots that have had a turn into the plan's order, and adds those
-    /// of the other roots.
+    /// Puts the `results` of the roots that have had a turn into the plan's order, and adds a
+    /// result for each root that has had no turn.
     fn with_skipped_roots(
         &self,
         plan: &RepositoryPlan,
@@ -156,25 +156,29 @@ impl Repository {
         };
         let complete: Vec<bool> = results.iter().map(is_complete).collect();
 
-        let result_of = |review: &RootReview| {
-            let mut skipped = RootResult::new(review, RootOutcome::Skipped);
+        let mut ordered = Vec::new();
+        for review in &plan.roots {
             let Some(index) = self.index_of(&review.name) else {
                 // A saved plan has no plan for the root, and so cannot even open it.
-                return RootResult::new(review, RootOutcome::NotApproved);
+                ordered.push(RootResult::new(review, RootOutcome::NotApproved));
+                continue;
             };
+
+            let mut skipped = RootResult::new(review, RootOutcome::Skipped);
             if self.interrupt.level() == 0 {
-                let mut prerequisites = self.prerequisites(index, self.direction());
+                let mut prerequisites = self.prerequisites(index, self.run_order());
                 prerequisites.retain(|root| complete.get(*root) != Some(&true));
                 skipped.waits_for = self.names(prerequisites);
             }
+
             let result = results.get_mut(index).and_then(Option::take);
-            result.unwrap_or_else(|| match review.status {
+            ordered.push(result.unwrap_or_else(|| match review.status {
                 RootStatus::Failed => RootResult::new(review, RootOutcome::Failed),
                 _ if !review.held_back_for.is_empty() => RootResult::held_back(review),
                 _ => skipped,
-            })
-        };
-        plan.roots.iter().map(result_of).collect()
+            }));
+        }
+        ordered
     }
 
     pub(super) fn index_of(&self, name: &str) -> Option<usize> {
@@ -209,7 +213,7 @@ impl RootApply<'_> {
 
         match wait_for(self.plan_and_apply()) {
             Ok(result) => Some(result),
-            Err(_) if self.repository.links.has_read_early(self.index) => None,
+            Err(_) if self.repository.links.take_early_read(self.index) => None,
             Err(error) => {
                 self.observer.applied(&review.name, Err(&error));
                 Some(self.result(RootOutcome::Failed))
@@ -324,7 +328,7 @@ impl RootApply<'_> {
             beyond.push(format!("another run has changed the state [txn {other}]"));
         }
 
-        // A file has placeholders for some secrets, so both sides need them.
+        // A saved plan has placeholders for some secrets, so the current plan needs them too.
         beyond.extend(if self.is_saved() {
             let masked = current.without_secrets(workspace.providers(), &*view);
             masked.map_err(Error::of)?.changes_beyond(reviewed)

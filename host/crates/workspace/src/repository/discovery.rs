@@ -56,7 +56,7 @@ pub(super) struct FoundRoots {
     pub(super) left_out: Vec<String>,
 }
 
-/// A directory with code, and what speaks for its being a root.
+/// A directory with code, and the evidence for whether it is a root.
 struct Candidate {
     root: RepositoryRoot,
     /// Whether it has a lock file or a state, which only a root has.
@@ -139,8 +139,8 @@ fn roots_below(
         .collect();
 
     let is_root = |candidate: &Candidate| {
-        // Nothing in its files tells a module that no root calls yet, or that only Terragrunt
-        // calls, from a root. Applying a module by mistake is the worse error.
+        // A module that no root calls yet, or that only Terragrunt calls, looks just like a root.
+        // Applying a module by mistake is worse than leaving out a root.
         let is_among_modules = candidate.root.name.split('/').any(|name| name == MODULES);
         let is_idle_module = candidate.may_be_module && (is_among_modules || !units.is_empty());
         let is_used = used.contains(candidate.root.loader.directory());

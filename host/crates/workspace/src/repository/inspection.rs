@@ -19,8 +19,9 @@ use crate::root::remote_state::{selected_state, selects_known_state};
 use crate::trust::Guard;
 use crate::{Error, LoadedRoot, Loader};
 
+/// What a root's code and state reveal about its relations to other roots.
 #[derive(Default)]
-pub(super) struct Inspection {
+pub(super) struct RootInspection {
     /// pravo's state and, for a Terraform project, the one that its backend names.
     pub(super) owns: Vec<StateIdentity>,
     /// Whether errors keep `owns` from being complete, so that any state may be this root's.
@@ -31,7 +32,7 @@ pub(super) struct Inspection {
     pub(super) problem: Option<Error>,
 }
 
-impl Inspection {
+impl RootInspection {
     /// For a root whose providers and modules may be missing.
     pub(super) fn of_uninstalled(loader: &Loader) -> Self {
         Self {
@@ -41,21 +42,21 @@ impl Inspection {
     }
 }
 
-pub(super) fn inspect(loader: &Loader, task: RepositoryTask) -> Inspection {
+pub(super) fn inspect(loader: &Loader, task: RepositoryTask) -> RootInspection {
     inspect_valid_root(loader, task).unwrap_or_else(|problem| {
         // The root's dependents have to wait for it, so its states are still needed.
         let owns = owned_states(loader);
-        Inspection {
+        RootInspection {
             is_unidentified: owns.is_err(),
             owns: owns.unwrap_or_default(),
             has_outputs: true,
             problem: Some(problem),
-            ..Inspection::default()
+            ..RootInspection::default()
         }
     })
 }
 
-fn inspect_valid_root(loader: &Loader, task: RepositoryTask) -> Result<Inspection, Error> {
+fn inspect_valid_root(loader: &Loader, task: RepositoryTask) -> Result<RootInspection, Error> {
     loader.guarded(Guard::enter)?;
     let loaded = UnlinkedRoot::read(loader)?.link_unknown(loader)?;
     let settings = loaded.settings();
@@ -81,12 +82,12 @@ fn inspect_valid_root(loader: &Loader, task: RepositoryTask) -> Result<Inspectio
     reads.extend(selected.flatten());
 
     let project = loaded.root().project();
-    Ok(Inspection {
+    Ok(RootInspection {
         owns,
         reads,
         has_outputs: settings.publishes
             || project.is_some_and(|tree| !tree.module.outputs.is_empty()),
-        ..Inspection::default()
+        ..RootInspection::default()
     })
 }
 
@@ -126,8 +127,9 @@ fn terraform_state(loader: &Loader, root: &Root) -> Option<StateIdentity> {
 
 /// The `terraform_remote_state` blocks in a root's code.
 struct DeclaredDataSources {
-    /// The configurations of those whose state is known without a plan.
+    /// The configurations of the blocks whose state is known without a plan.
     configs: Vec<Value>,
+    /// Whether `configs` covers all blocks.
     is_complete: bool,
 }
 

@@ -13,7 +13,7 @@ use pravo_engine::StoredOutputs;
 
 use super::RepositoryRoot;
 use super::discovery::{directories_with_code, root_at};
-use super::inspection::{Inspection, owned_states};
+use super::inspection::{RootInspection, owned_states};
 use super::selection::share_of;
 use crate::loader::publishers::{Publishers, RootOutputs, StateIdentity};
 use crate::sync::current_view;
@@ -38,9 +38,9 @@ pub(super) struct RootLinks {
 struct CurrentLinks {
     /// The publishers of each root that has any.
     publishers: BTreeMap<usize, BTreeSet<usize>>,
-    /// The roots that have had their turn.
+    /// Where to get the outputs of each root that has had its turn.
     outputs: BTreeMap<usize, OutputSource>,
-    /// The roots that have tried to read one that has not.
+    /// The roots that have tried to read a publisher before that publisher had its turn.
     early_readers: BTreeSet<usize>,
 }
 
@@ -57,7 +57,7 @@ impl RootLinks {
     pub(super) fn new(
         base: &Loader,
         roots: &[RepositoryRoot],
-        inspections: &[Inspection],
+        inspections: &[RootInspection],
     ) -> Result<Self, Error> {
         let mut links = Self {
             base: base.clone(),
@@ -201,8 +201,8 @@ impl RootLinks {
         }
     }
 
-    /// Whether a root has read a publisher too early since the last call.
-    pub(super) fn has_read_early(&self, root: usize) -> bool {
+    /// Returns whether a root has read a publisher too early, and clears that mark.
+    pub(super) fn take_early_read(&self, root: usize) -> bool {
         self.current().early_readers.remove(&root)
     }
 
@@ -222,8 +222,8 @@ impl RootLinks {
         states.map(|state| (state, root.name.clone())).collect()
     }
 
-    /// Reads the outputs of a project from pravo's state, because Terraform's has them only if it
-    /// is synced.
+    /// Reads the outputs of a project from pravo's state, because Terraform's state has them
+    /// only if the project is synced.
     fn stored_project_outputs(&self, root: usize) -> Result<Option<Arc<RootOutputs>>, Error> {
         let Some(loader) = self.loaders.get(root) else {
             return Ok(None);

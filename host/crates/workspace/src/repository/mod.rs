@@ -34,10 +34,10 @@ use pravo_diag::Diagnostic;
 
 pub use self::applying::{RootOutcome, RootResult, Unreviewed};
 pub use self::discovery::{is_pattern, looks_like_root, pattern_arguments};
-use self::inspection::{Inspection, inspect};
+use self::inspection::{RootInspection, inspect};
 use self::links::RootLinks;
 pub use self::planning::{PlanKeeping, RepositoryPlan, RootReview, RootStatus};
-use self::schedule::{Direction, Turn, in_parallel, wait_for};
+use self::schedule::{RunOrder, TurnOutcome, in_parallel, wait_for};
 use crate::loader::publishers::SelectedRoot;
 use crate::{Applied, CheckedPlan, Error, Interrupt, Loader};
 
@@ -129,7 +129,7 @@ impl Repository {
     ) -> Result<Self, Error> {
         roots.sort_by(|one, other| one.name.cmp(&other.name));
         let inspections = in_parallel(&roots, parallelism, |root| match task {
-            RepositoryTask::Init => Inspection::of_uninstalled(&root.loader),
+            RepositoryTask::Init => RootInspection::of_uninstalled(&root.loader),
             RepositoryTask::Change | RepositoryTask::Destroy => inspect(&root.loader, task),
         })?;
         let links = RootLinks::new(base, &roots, &inspections)?;
@@ -182,8 +182,8 @@ impl Repository {
         work: impl AsyncFn(&str, Result<Loader, Error>) -> T + Sync,
     ) -> Result<Vec<(&str, Option<T>)>, Error> {
         self.links.share_all_stored_outputs();
-        let results = self.run_in_order(Direction::Any, |index, root| {
-            Turn::Passed(wait_for(work(&root.name, self.loader_of(index))))
+        let results = self.run_in_order(RunOrder::Any, |index, root| {
+            TurnOutcome::Passed(wait_for(work(&root.name, self.loader_of(index))))
         })?;
         let names = self.roots.iter().map(|root| root.name.as_str());
         Ok(names.zip(results).collect())
@@ -211,18 +211,18 @@ impl Repository {
     }
 
     /// The order in which roots are changed.
-    fn direction(&self) -> Direction {
+    fn run_order(&self) -> RunOrder {
         if self.task == RepositoryTask::Destroy {
-            Direction::DependentsFirst
+            RunOrder::DependentsFirst
         } else {
-            Direction::PublishersFirst
+            RunOrder::PublishersFirst
         }
     }
 
-    /// The indexes of the roots in the order of [`Self::direction`].
+    /// The indexes of the roots in the order of [`Self::run_order`].
     fn order(&self) -> Result<Vec<usize>, Error> {
         let mut order = self.links.order()?;
-        if self.direction() == Direction::DependentsFirst {
+        if self.run_order() == RunOrder::DependentsFirst {
             order.reverse();
         }
         Ok(order)

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::holding::OutputEffect;
 use super::links::OutputSource;
-use super::schedule::{Turn, wait_for};
+use super::schedule::{TurnOutcome, wait_for};
 use super::{PlanObserver, Repository, RepositoryRoot, RepositoryTask};
 use crate::loader::publishers::RootOutputs;
 use crate::run::plan::PlanUse;
@@ -50,7 +50,7 @@ pub struct RootReview {
     pub publishers: Vec<String>,
     /// For each publisher that has any, the outputs that are not wholly known before its apply.
     pub known_after_apply: BTreeMap<String, Vec<String>>,
-    /// The roots because of which it is postponed or skipped. It is empty after an interrupt.
+    /// The roots because of which this root is postponed or skipped. Empty after an interrupt.
     pub waits_for: Vec<String>,
     pub summary: Summary,
     /// How many outputs change.
@@ -136,7 +136,7 @@ impl Repository {
             keeping,
             observer,
         };
-        let mut reviews = self.run_in_order(self.direction(), |index, root| {
+        let mut reviews = self.run_in_order(self.run_order(), |index, root| {
             self.plan_root(index, root, &request)
         })?;
 
@@ -170,26 +170,27 @@ impl Repository {
     }
 
     /// Plans one root in its turn, and shares its planned outputs with the roots that read it.
-    /// `Turn::Stopped` keeps those roots from being planned, which also happens after a valid plan
-    /// whose outputs cannot be told in advance. `Turn::Again` has to be returned before the
-    /// observer is told anything, so that a root is shown only once.
+    ///
+    /// `Stopped` keeps those roots from being planned, which also happens after a valid plan whose
+    /// outputs cannot be told in advance. `Again` has to be returned before the observer is told
+    /// anything, so that a root is shown only once.
     fn plan_root(
         &self,
         index: usize,
         root: &RepositoryRoot,
         request: &PlanRequest<'_>,
-    ) -> Turn<RootReview> {
+    ) -> TurnOutcome<RootReview> {
         let possible_dependents = self.possible_dependents(root);
         if !possible_dependents.is_empty() {
-            return Turn::Stopped(RootReview {
+            return TurnOutcome::Stopped(RootReview {
                 waits_for: possible_dependents,
                 ..self.new_review(index)
             });
         }
 
         let planned = wait_for(self.open_and_plan(index, root, request));
-        if self.links.has_read_early(index) {
-            return Turn::Again;
+        if self.links.take_early_read(index) {
+            return TurnOutcome::Again;
         }
 
         let mut review = self.new_review(index);
@@ -202,21 +203,21 @@ impl Repository {
             Err(error) => {
                 review.set_error(&error);
                 request.observer.planned(&review, Err(&error));
-                return Turn::Stopped(review);
+                return TurnOutcome::Stopped(review);
             }
         };
         review.set_plan(&plan);
         request.observer.planned(&review, Ok(&plan));
 
         match outputs {
-            _ if review.status == RootStatus::Failed => Turn::Stopped(review),
-            _ if self.task == RepositoryTask::Destroy => Turn::Passed(review),
+            _ if review.status == RootStatus::Failed => TurnOutcome::Stopped(review),
+            _ if self.task == RepositoryTask::Destroy => TurnOutcome::Passed(review),
             Some(outputs) => {
                 let source = OutputSource::Planned(Arc::new(outputs));
                 self.links.share_outputs(index, source);
-                Turn::Passed(review)
+                TurnOutcome::Passed(review)
             }
-            None => Turn::Stopped(review),
+            None => TurnOutcome::Stopped(review),
         }
     }
 
@@ -287,7 +288,7 @@ impl Repository {
                 Some(RootStatus::Failed | RootStatus::Skipped)
             )
         };
-        let prerequisites = self.prerequisites(index, self.direction());
+        let prerequisites = self.prerequisites(index, self.run_order());
         review.waits_for = self.names(prerequisites.iter().copied().filter(has_failed));
         if review.waits_for.is_empty() {
             let has_no_outputs = |root: &usize| self.links.planned_outputs(*root).is_none();
@@ -315,7 +316,8 @@ impl RootReview {
         };
     }
 
-    /// A root is only postponed if all that it lacks is a value, and a publisher may supply that.
+    /// Sets the status of a root whose plan has failed. The root counts as postponed if every error
+    /// is about an unknown value, and a publisher's apply may supply such values.
     fn set_error(&mut self, error: &Error) {
         let lacks_value = |error: &Diagnostic| error.code == codes::SPECIFICATION_PRESENCE;
         let mut errors = error.diagnostics.iter().filter(|one| one.is_error());

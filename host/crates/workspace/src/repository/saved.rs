@@ -16,7 +16,8 @@ use crate::loader::gitignore::RulePlacement;
 use crate::run::saved::{EncodedPlan, start_of_file, write_plan_file};
 use crate::{Error, Loader, PlanOptions};
 
-/// It starts like the file of one root's plan, so that each may overwrite the other.
+/// The first line of the file. It starts like the plan file of a single root, so that `--out` may
+/// overwrite either kind of file with the other.
 const MAGIC: &[u8] = b"pravo plan of roots 1\n";
 
 #[derive(Serialize, Deserialize)]

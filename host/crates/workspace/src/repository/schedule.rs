@@ -16,14 +16,14 @@ use crate::base::blocking::{STACK, blocking, no_thread};
 
 /// Which roots have to pass before another starts.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Direction {
+pub(super) enum RunOrder {
     PublishersFirst,
     DependentsFirst,
     Any,
 }
 
 /// How a root's turn has ended.
-pub(super) enum Turn<T> {
+pub(super) enum TurnOutcome<T> {
     /// The roots that wait for this one may start.
     Passed(T),
     /// The roots that wait for this one never start.
@@ -41,11 +41,11 @@ struct Progress<T> {
 
 impl Repository {
     /// The roots that have to pass before `root` starts.
-    pub(super) fn prerequisites(&self, root: usize, direction: Direction) -> BTreeSet<usize> {
-        match direction {
-            Direction::PublishersFirst => self.links.publishers_of(root),
-            Direction::DependentsFirst => self.links.dependents_of(root),
-            Direction::Any => BTreeSet::new(),
+    pub(super) fn prerequisites(&self, root: usize, order: RunOrder) -> BTreeSet<usize> {
+        match order {
+            RunOrder::PublishersFirst => self.links.publishers_of(root),
+            RunOrder::DependentsFirst => self.links.dependents_of(root),
+            RunOrder::Any => BTreeSet::new(),
         }
     }
 
@@ -53,8 +53,8 @@ impl Repository {
     /// or `None` if a prerequisite or an interrupt has kept it from starting.
     pub(super) fn run_in_order<T: Send>(
         &self,
-        direction: Direction,
-        turn: impl Fn(usize, &RepositoryRoot) -> Turn<T> + Sync,
+        order: RunOrder,
+        turn: impl Fn(usize, &RepositoryRoot) -> TurnOutcome<T> + Sync,
     ) -> Result<Vec<Option<T>>, Error> {
         let all = 0..self.roots.len();
         let progress = Mutex::new(Progress {
@@ -66,19 +66,23 @@ impl Repository {
         let turn_has_ended = Condvar::new();
 
         on_threads(self.parallelism.min(self.roots.len()), || {
-            while let Some((index, root)) = self.next(direction, &progress, &turn_has_ended) {
+            while let Some((index, root)) = self.next(order, &progress, &turn_has_ended) {
                 // The other threads must not wait for ever if this one panics.
                 let ended = catch_unwind(AssertUnwindSafe(|| turn(index, root)));
                 let mut progress = locked(&progress);
                 progress.running -= 1;
                 turn_has_ended.notify_all();
                 match ended {
-                    Ok(Turn::Passed(result)) => {
+                    Ok(TurnOutcome::Passed(result)) => {
                         progress.passed.insert(index);
                         progress.results.insert(index, result);
                     }
-                    Ok(Turn::Stopped(result)) => _ = progress.results.insert(index, result),
-                    Ok(Turn::Again) => _ = progress.waiting.insert(index),
+                    Ok(TurnOutcome::Stopped(result)) => {
+                        progress.results.insert(index, result);
+                    }
+                    Ok(TurnOutcome::Again) => {
+                        progress.waiting.insert(index);
+                    }
                     Err(panic) => resume_unwind(panic),
                 }
             }
@@ -91,14 +95,14 @@ impl Repository {
     /// Waits until a root can start, and claims it. `None` if no further root ever will.
     fn next<T>(
         &self,
-        direction: Direction,
+        order: RunOrder,
         progress: &Mutex<Progress<T>>,
         turn_has_ended: &Condvar,
     ) -> Option<(usize, &RepositoryRoot)> {
         let mut progress = locked(progress);
         while self.interrupt.level() == 0 {
             let is_ready = |index: &usize| {
-                self.prerequisites(*index, direction)
+                self.prerequisites(*index, order)
                     .is_subset(&progress.passed)
             };
             if let Some(index) = progress.waiting.iter().copied().find(is_ready) {

@@ -1,4 +1,5 @@
-//! Gives each root those of the command's variables that it has, and the stage if it has that.
+//! Passes the command's variables and its stage on to the roots. Each root gets only the variables
+//! that it declares, and gets the stage only if it has a stage of that name.
 
 use std::collections::BTreeSet;
 

@@ -73,7 +73,7 @@ pub(crate) fn check_if_readable(stage: Option<&str>, state: &State) -> Result<()
 }
 
 /// The place of the state that the root used before it listed stages, if that state has records
-/// and belongs to no other stage. The selected stage's own state is empty.
+/// and belongs to no other stage. Call this only if the selected stage's own state is empty.
 pub(crate) fn state_from_before_stages(
     loader: &Loader,
     root: &Root,

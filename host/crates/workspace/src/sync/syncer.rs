@@ -40,7 +40,7 @@ pub(crate) struct Syncer {
     skips_import: AtomicBool,
 }
 
-/// How far pravo's state had got when Terraform's was read.
+/// How far pravo's state had got when Terraform's state was read.
 #[derive(Clone, PartialEq)]
 pub(super) struct StorePosition {
     pub(super) last_transaction: Option<u64>,

@@ -17,12 +17,12 @@ use crate::{Error, Workspace};
 /// How many of the latest transactions are searched for a provider's earlier release.
 const MAX_TRANSACTIONS: usize = 200;
 
-/// What a reviewer can tell two releases of a provider apart by.
+/// The properties by which two releases of a provider are compared.
 struct ComparedRelease {
     /// The version and the source. pravo 0.6 and earlier recorded neither of them.
     version: Option<String>,
     source: Option<String>,
-    /// Only for a third party's component. The hashes of the others differ between machines.
+    /// Only for a third party's component. The hashes of other providers differ between machines.
     hash: Option<String>,
 }
 

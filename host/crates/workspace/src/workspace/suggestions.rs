@@ -48,7 +48,8 @@ pub(super) fn suggest_path(path: &str, outputs: &Output) -> Option<String> {
     suggest_quotes(path, &candidates).or_else(|| suggest_spelling(path, &candidates))
 }
 
-/// A label with a dot in it looks like several labels once a shell has removed its quotes.
+/// Suggests the candidate that differs from `path` only in its quotes. A label with a dot in it
+/// looks like several labels once a shell has removed its quotes.
 fn suggest_quotes(path: &str, candidates: &[Address]) -> Option<String> {
     let bare = path.replace('"', "");
     let meant = candidates.iter().find(|one| without_quotes(one) == bare)?;

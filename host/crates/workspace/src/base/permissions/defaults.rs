@@ -15,13 +15,7 @@ pub(super) fn lines(
     behind_gateway: bool,
     is_approved: bool,
 ) -> Vec<PermissionLine> {
-    let lines_for = |allow: &Allow| -> Vec<PermissionLine> {
-        let texts = describe(name, &default_access(name, allow, behind_gateway));
-        texts
-            .into_iter()
-            .map(|text| PermissionLine::new(text, is_approved))
-            .collect()
-    };
+    let lines_for = |allow: &Allow| lines_of_instance(name, allow, behind_gateway, is_approved);
     let all = lines_for(&Allow::default());
     if allows.is_empty() {
         return all;
@@ -44,6 +38,19 @@ pub(super) fn lines(
         }));
     }
     lines
+}
+
+/// The lines for the defaults that one instance with this `$allow` gets.
+fn lines_of_instance(
+    name: &str,
+    allow: &Allow,
+    behind_gateway: bool,
+    is_approved: bool,
+) -> Vec<PermissionLine> {
+    describe(name, &default_access(name, allow, behind_gateway))
+        .into_iter()
+        .map(|text| PermissionLine::new(text, is_approved))
+        .collect()
 }
 
 fn describe(name: &str, access: &DefaultAccess) -> Vec<String> {

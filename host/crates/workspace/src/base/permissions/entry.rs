@@ -40,7 +40,7 @@ pub(super) struct OtherProvider {
 }
 
 /// Describes the permissions of one provider instance.
-pub(super) struct Describer<'a> {
+pub(super) struct PermissionDescriber<'a> {
     pub(super) enforcement: Enforcement,
     /// All permissions of the instance.
     pub(super) grants: &'a Grants,
@@ -49,7 +49,7 @@ pub(super) struct Describer<'a> {
     pub(super) others: &'a [OtherProvider],
 }
 
-impl Describer<'_> {
+impl PermissionDescriber<'_> {
     /// One line for a permission, followed by a line for each request that its list adds.
     pub(super) fn lines(&self, capability: &Capability, is_approved: bool) -> Vec<PermissionLine> {
         let is_process = self.enforcement == Enforcement::Process;
@@ -218,8 +218,8 @@ impl Describer<'_> {
     }
 }
 
-/// Describes the access of a Terraform provider to some paths. The kernel knows neither plans nor
-/// pravo's own files.
+/// Describes the access of a Terraform provider to some paths. The kernel enforces this access,
+/// so it is the same during a plan, and makes no exception for pravo's own files.
 pub(super) fn program_files(paths: &[&str], access: Access) -> String {
     let names: Vec<&str> = paths
         .iter()

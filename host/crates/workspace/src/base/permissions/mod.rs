@@ -21,8 +21,8 @@ use pravo_registry::{
 };
 
 pub(crate) use self::defaults::input_directory;
-use self::entry::Describer;
 pub(crate) use self::entry::Enforcement;
+use self::entry::PermissionDescriber;
 
 /// One thing that a provider may do, or a limit on that. The text follows the provider's name.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,12 +72,13 @@ struct InstanceGroup {
     unapproved: Grants,
     /// What the previous lock file approved.
     earlier: Grants,
-    /// Whether it is approved to run in this way, with the defaults that come with that.
+    /// Whether the provider is approved to run with this enforcement, including its defaults.
     may_run: bool,
 }
 
-/// Describes a provider that `init` has found. `instances` has the `$allow` of those in the code.
-/// `before` is the existing lock file, and `wanted` is the one that an approval would lead to.
+/// Describes a provider that `init` has found. `instances` has the `$allow` of each of its
+/// instances in the code. `before` is the existing lock file, and `wanted` is the lock file that an
+/// approval would lead to.
 ///
 /// A component has one group of lines. A Terraform provider has one for each way in which its
 /// instances run, with or without the gateway, followed by its input files. The lines with the
@@ -277,7 +278,7 @@ impl InstanceGroup {
         instances.push(self.grants.clone());
         let mut lines = Vec::new();
         for (index, grants) in instances.iter().enumerate() {
-            let describer = Describer {
+            let describer = PermissionDescriber {
                 enforcement: self.enforcement,
                 grants,
                 earlier: &self.earlier,
@@ -346,7 +347,7 @@ impl InstanceGroup {
     }
 }
 
-/// Keeps the first of the lines with the same text. It is new if any of them is.
+/// Removes the lines that repeat an earlier text. The remaining line is new if any copy was new.
 fn without_repeats(lines: Vec<PermissionLine>) -> Vec<PermissionLine> {
     let mut positions = HashMap::new();
     let mut kept: Vec<PermissionLine> = Vec::new();
@@ -459,14 +460,11 @@ fn lost_protections(
 ) -> Vec<PermissionLine> {
     let mut lines = Vec::new();
     let dropped = old_needs.net.difference(&needs.net);
-    for old in dropped.filter(|old| {
-        group
-            .earlier
-            .net
-            .iter()
-            .any(|approved| approved.covers(old))
-    }) {
-        if let Some(old_rules) = &old.terms().requests
+    let approved_hosts = &group.earlier.net;
+    for old in dropped {
+        let was_approved = approved_hosts.iter().any(|approved| approved.covers(old));
+        if was_approved
+            && let Some(old_rules) = &old.terms().requests
             && !old.is_template()
         {
             for host in needs.net.intersection(&old_needs.net) {
@@ -531,7 +529,8 @@ fn has_inputs(allow: &Allow) -> bool {
     allow.fs.as_ref().is_none_or(|files| !files.is_empty())
 }
 
-/// The lines for the single inputs and outputs of a binary. Those of `approved` are not new.
+/// The lines for the single input and output files of a binary. A line is new unless `approved` has
+/// the same file.
 fn input_lines(locked: &LockedBinary, approved: Option<&LockedBinary>) -> Vec<PermissionLine> {
     let inputs = locked.inputs.iter().map(|path| {
         let is_approved = approved.is_some_and(|approved| approved.inputs.contains(path));
@@ -561,7 +560,7 @@ pub(crate) fn of_additions(
         .iter()
         .filter(|old| new.iter().all(|new| new != *old))
         .collect();
-    let describer = Describer {
+    let describer = PermissionDescriber {
         enforcement,
         grants: approved,
         earlier: &earlier,
