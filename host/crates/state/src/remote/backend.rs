@@ -138,6 +138,13 @@ impl TerraformBackend {
         ))
     }
 
+    /// The server and the database that a `conn_str` of the backend `pg` names, as
+    /// `HOST:PORT/DATABASE`. A URL and a list of parameters give the same text. No file is read, so
+    /// a service appears only by its name.
+    pub fn postgres_database(connection: &str, environment: &Environment) -> String {
+        postgres::backend::database_name(connection, environment)
+    }
+
     /// Where the state is, without credentials.
     pub fn place(&self) -> &str {
         &self.0.state

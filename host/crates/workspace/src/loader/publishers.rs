@@ -7,20 +7,24 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 use pravo_engine::StoredOutputs;
+use pravo_files::Environment;
 use pravo_model::settings::{Location, StateSettings};
 use pravo_model::specification::Output;
+use pravo_state::TerraformBackend;
 use serde_json::Value as Json;
+use url::Url;
 
-use super::backend::binding::without_logins;
 use crate::parameters::workspaces::DEFAULT;
 use crate::tfstate::backend::{Backend, BackendKind};
 use crate::{Error, Loader};
 
 /// The settings of Terraform's backends that go into a [`StateIdentity`].
-pub(crate) const IDENTIFYING_SETTINGS: [&str; 11] = [
+pub(crate) const IDENTIFYING_SETTINGS: [&str; 13] = [
     "bucket",
     "conn_str",
     "container_name",
+    "endpoint",
+    "endpoints",
     "key",
     "path",
     "prefix",
@@ -96,7 +100,11 @@ impl StateIdentity {
                     "" => format!("{workspace}/"),
                     prefix => format!("{prefix}/{workspace}/"),
                 };
-                format!("s3://{}/{folder}{}", setting("bucket")?, setting("key")?)
+                let object = format!("s3://{}/{folder}{}", setting("bucket")?, setting("key")?);
+                match s3_compatible_server(backend, environment) {
+                    Some(server) => format!("{object} at {server}"),
+                    None => object,
+                }
             }
             BackendKind::Gcs => {
                 let prefix = setting("prefix").unwrap_or_default().trim_matches('/');
@@ -113,15 +121,14 @@ impl StateIdentity {
                 }
             }
             BackendKind::Postgres => {
-                // Only a URL can be stripped of its password.
-                let url = setting("conn_str").or(environment.text("PG_CONN_STR"));
-                let url = url.filter(|url| url.contains("://"));
-                let server = url.and_then(|url| without_logins(&url.into()));
-                let server = server.as_ref().and_then(Json::as_str).unwrap_or_default();
-                let server = server.split_once("://").map_or("", |(_, rest)| rest);
+                let connection = setting("conn_str").or(environment.text("PG_CONN_STR"));
+                let database = TerraformBackend::postgres_database(
+                    connection.unwrap_or_default(),
+                    environment,
+                );
                 let schema = backend.schema(environment);
                 let table = backend.adjacent_name(environment).ok()?;
-                format!("postgres://{server}/{schema}.{table}/{workspace}")
+                format!("postgres://{database}/{schema}.{table}/{workspace}")
             }
             BackendKind::Other(_) => return None,
         };
@@ -133,6 +140,33 @@ impl StateIdentity {
             Self::Pravo(location) | Self::Terraform(location) => location,
         }
     }
+}
+
+/// The host and port of an `s3` backend's server, unless that is AWS. At AWS, a bucket's name is
+/// unique, whichever endpoint is used to reach the bucket.
+fn s3_compatible_server(backend: &Backend, environment: &Environment) -> Option<String> {
+    let endpoints = backend.settings.get("endpoints");
+    let written = endpoints
+        .and_then(|endpoints| endpoints.get("s3")?.as_str())
+        .or_else(|| backend.settings.get("endpoint")?.as_str());
+    let variables = ["AWS_ENDPOINT_URL_S3", "AWS_S3_ENDPOINT", "AWS_ENDPOINT_URL"];
+    let endpoint = written
+        .filter(|endpoint| !endpoint.is_empty())
+        .or_else(|| variables.iter().find_map(|name| environment.text(name)))?;
+
+    let url = if endpoint.contains("://") {
+        Url::parse(endpoint).ok()?
+    } else {
+        Url::parse(&format!("https://{endpoint}")).ok()?
+    };
+    let host = url.host_str()?;
+    if host.ends_with(".amazonaws.com") || host.ends_with(".amazonaws.com.cn") {
+        return None;
+    }
+    Some(match url.port() {
+        Some(port) => format!("{host}:{port}"),
+        None => host.to_owned(),
+    })
 }
 
 /// An absolute path without links and `..`. Neither the file nor its directory need exist yet.
@@ -186,5 +220,58 @@ impl Loader {
             Some(state) => publishers.outputs(&state),
             None => Ok(None),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn identity(kind: &str, settings: Json, variables: &[(&str, &str)]) -> StateIdentity {
+        let environment = Environment::from_iter(variables.iter().copied());
+        let root = tempfile::tempdir().unwrap();
+        let loader = Loader::new(root.path(), crate::Trust::Reviewed, environment).unwrap();
+        let backend = Backend {
+            kind: BackendKind::named(kind),
+            settings: settings.as_object().unwrap().clone(),
+        };
+        StateIdentity::of_backend(&loader, &backend, DEFAULT).unwrap()
+    }
+
+    #[test]
+    fn the_same_bucket_and_key_on_two_servers_are_two_states() {
+        let at = |endpoint: &str| {
+            let settings = json!({"bucket": "b", "key": "k", "endpoints": {"s3": endpoint}});
+            identity("s3", settings, &[])
+        };
+        let plain = json!({"bucket": "b", "key": "k"});
+        let at_aws = identity("s3", plain.clone(), &[]);
+
+        assert_ne!(at("https://one.example"), at("https://two.example"));
+        assert_ne!(at("https://one.example"), at("https://one.example:9000"));
+        assert_ne!(at("https://one.example"), at_aws);
+        assert_eq!(at("https://s3-fips.us-east-1.amazonaws.com"), at_aws);
+
+        let older = json!({"bucket": "b", "key": "k", "endpoint": "ONE.example"});
+        assert_eq!(identity("s3", older, &[]), at("https://one.example/"));
+        let variable = [("AWS_ENDPOINT_URL_S3", "https://one.example")];
+        assert_eq!(identity("s3", plain, &variable), at("https://one.example"));
+    }
+
+    #[test]
+    fn a_database_is_the_same_in_every_spelling_and_with_every_login() {
+        let of = |connection: &str| identity("pg", json!({"conn_str": connection}), &[]);
+        let database = of("postgres://ann:secret@one/states?sslmode=disable");
+
+        assert_eq!(of("host=one port=5432 dbname=states password=x"), database);
+        let variables = [("PGHOST", "one"), ("PGDATABASE", "states")];
+        assert_eq!(identity("pg", json!({}), &variables), database);
+        assert!(!database.location().contains("secret"));
+
+        assert_ne!(of("host=two dbname=states"), database);
+        assert_ne!(of("host=one dbname=other"), database);
+        assert_ne!(of("service=one"), of("service=two"));
     }
 }

@@ -15,7 +15,7 @@ use self::update::{Session, opentofus_creation_key};
 use super::connect::Connector;
 use super::parameters::Parameters;
 use super::table::{check_schema, quoted};
-use super::{Postgres, describe, texts};
+use super::{Postgres, describe, syntax, texts};
 use crate::remote::backend::{BackendReader, BackendSettings, BackendUpdater};
 use crate::remote::{MAX_OBJECT, RemoteStore, StoreFault, too_large};
 
@@ -79,6 +79,27 @@ pub(in crate::remote) fn open(
         lock: Mutex::default(),
         schema,
     })
+}
+
+/// See [`TerraformBackend::postgres_database`](crate::TerraformBackend::postgres_database).
+pub(in crate::remote) fn database_name(connection: &str, environment: &Environment) -> String {
+    let given = syntax::parse(connection).unwrap_or_default();
+    let parameter = |key: &str, variable: &str| {
+        let written = given.get(key).map(String::as_str);
+        written.or_else(|| environment.text(variable))
+    };
+
+    let host = parameter("host", "PGHOST")
+        .or_else(|| parameter("hostaddr", "PGHOSTADDR"))
+        .unwrap_or("localhost");
+    let port = parameter("port", "PGPORT").unwrap_or("5432");
+    let database = parameter("dbname", "PGDATABASE")
+        .or_else(|| parameter("user", "PGUSER"))
+        .unwrap_or_default();
+    match parameter("service", "PGSERVICE") {
+        Some(service) => format!("{host}:{port}/{database}?service={service}"),
+        None => format!("{host}:{port}/{database}"),
+    }
 }
 
 impl Pg {
