@@ -369,6 +369,9 @@ fn the_stages_are_listed_and_completed() {
     assert_eq!(facts(0), json!(["dev", true, 0, null]));
     assert_eq!(facts(1), json!(["prod", false, 1, 1]));
 
+    sandbox.pravo("undo 1 --stage prod --auto-approve").exits(0);
+    sandbox.pravo("stages").exits(0).prints(&["undo 1"]);
+
     sandbox.write("pravo.state@dev", "damaged");
     sandbox
         .pravo("stages -t stage=prod")

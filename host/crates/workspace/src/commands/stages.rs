@@ -98,10 +98,11 @@ fn read_state(loader: &Loader) -> Result<StageState, Error> {
     let state = loader.open_state()?;
     let view = state.store().view()?;
     let applies = [Operation::Apply, Operation::Destroy, Operation::Undo(0)].map(Operation::name);
-    let last_apply = view
-        .transactions()?
-        .into_iter()
-        .rfind(|transaction| applies.contains(&transaction.command.as_str()));
+    let last_apply = view.transactions()?.into_iter().rfind(|transaction| {
+        // An undo is recorded with its argument, as in `undo 3`.
+        let name = transaction.command.split(' ').next().unwrap_or_default();
+        applies.contains(&name)
+    });
     let origin = match &last_apply {
         Some(transaction) => view.origin(TransactionId(transaction.id))?,
         None => None,
