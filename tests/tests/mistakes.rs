@@ -109,6 +109,17 @@ fn errors_show_a_way_out() {
     ] {
         plan(&sandbox, code).exits(1).says(&[advice]);
     }
+
+    // Without their quotes, these would still not be integers.
+    for text in ["1.5", "007"] {
+        let code = format!(r#"#D: n: *14 | int, a: #D & {{n: "{text}"}}"#);
+        let refused = plan(&sandbox, &code).exits(1);
+        assert!(
+            !refused.stderr.contains("without quotes"),
+            "{}",
+            refused.stderr
+        );
+    }
 }
 
 #[test]

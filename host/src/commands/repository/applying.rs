@@ -192,8 +192,8 @@ impl RepositoryApply<'_> {
 
     async fn confirm_all_roots(&self) -> bool {
         if self.request.is_destroy {
-            let explanation = "pravo will destroy what is shown above. There is no undo.\nOnly \
-                               'yes' will be accepted to confirm.";
+            let explanation = "pravo will destroy what is shown above. Its data cannot be \
+                               restored.\nOnly 'yes' will be accepted to confirm.";
             let question = "Do you really want to destroy all of these resources?";
             self.confirm(question, explanation).await
         } else {

@@ -46,9 +46,12 @@ fn solve_within(
     // The unknown piece can end wherever the next piece can start.
     let ends: Vec<usize> = match rest.first() {
         None => vec![name.len()],
-        Some(LabelPiece::Text(next)) => name
-            .match_indices(next.as_str())
-            .map(|(at, _)| at)
+        // Occurrences of the next piece may overlap, like those of `00` in `1000`.
+        Some(LabelPiece::Text(next)) => (0..=name.len())
+            .filter(|&at| {
+                name.get(at..)
+                    .is_some_and(|rest| rest.starts_with(next.as_str()))
+            })
             .collect(),
         Some(LabelPiece::Unknown(..)) => name.char_indices().skip(1).map(|(at, _)| at).collect(),
     };
@@ -81,6 +84,7 @@ mod tests {
         assert_eq!(solved("web- *", "web-eu-1"), Some(vec!["eu-1".into()]));
         assert_eq!(solved("* -db", "a-db-db"), Some(vec!["a-db".into()]));
         assert_eq!(solved("* - *", "é-b"), Some(vec!["é".into(), "b".into()]));
+        assert_eq!(solved("* 00", "1000"), Some(vec!["10".into()]));
         assert_eq!(solved("web- *", "db-eu"), None);
     }
 

@@ -17,12 +17,26 @@ pub(super) struct TypeMismatch {
 impl TypeMismatch {
     /// Advice for a number or a boolean in quotes. `text` is the value without its quotes.
     pub(super) fn advice(&self, text: &str) -> Option<String> {
-        let is_number = text.parse::<f64>().is_ok_and(f64::is_finite);
-        let fits_without_quotes = (is_number && self.expected.intersects(Kinds::NUMBER))
-            || (matches!(text, "true" | "false") && self.expected.intersects(Kinds::BOOL));
-        (self.found == Kinds::STRING && fits_without_quotes)
+        let unquoted = kind_of_literal(text)?;
+        (self.found == Kinds::STRING && self.expected.intersects(unquoted))
             .then(|| format!("CUE does not convert types: write {text} without quotes"))
     }
+}
+
+/// The kind of value that `text` would be in CUE, if that is a decimal number or a boolean.
+fn kind_of_literal(text: &str) -> Option<Kinds> {
+    if matches!(text, "true" | "false") {
+        return Some(Kinds::BOOL);
+    }
+
+    let digits = text.strip_prefix(['-', '+']).unwrap_or(text);
+    if !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit()) {
+        // CUE rejects an integer such as `007`.
+        let has_leading_zero = digits.len() > 1 && digits.starts_with('0');
+        return (!has_leading_zero).then_some(Kinds::INT);
+    }
+    let is_float = text.parse::<f64>().is_ok_and(f64::is_finite);
+    is_float.then_some(Kinds::FLOAT)
 }
 
 impl ErrorReporter<'_> {

@@ -244,7 +244,7 @@ fn address_for_deletion(graph: &PlanGraph, record: NodeId) -> Address {
 
 /// Whether this is the address of a value that has had to make way for another owner's.
 pub(crate) fn is_former(address: &Address) -> bool {
-    address.as_str().ends_with(FORMER)
+    matches!(address.segments().last(), Some(Segment::Field(name)) if name == FORMER)
 }
 
 /// An address for a record that no body can claim. An apply stores its moves before the first step,
