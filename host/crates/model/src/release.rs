@@ -7,6 +7,6 @@
 #[macro_export]
 macro_rules! release_version {
     () => {
-        "0.6.0"
+        "0.7.0"
     };
 }
