@@ -58,7 +58,8 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "pravo-net",
         ],
     ),
-    ("pravo-bundled", &[]),
+    ("pravo-components", &[]),
+    ("pravo-bundled", &["pravo-components"]),
     (
         "pravo-protected",
         &[

@@ -1,6 +1,6 @@
 //! Components for tests, built once per run from `tests/guests/NAME`.
 
-#[path = "../../../host/crates/bundled/build/remap.rs"]
+#[path = "../../../host/crates/components/build/remap.rs"]
 mod remap;
 
 use std::path::{Path, PathBuf};

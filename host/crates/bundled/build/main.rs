@@ -1,23 +1,23 @@
-//! Builds the bundled providers, and writes the list that embeds them.
+//! Compiles the bundled providers' components to native code, compresses both, and writes the list
+//! that embeds them.
 
-mod components;
-mod inputs;
 mod native;
 mod outline;
-mod remap;
 
 use std::error::Error;
 use std::fmt::Write as _;
 use std::io::Write as _;
+use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
-use std::{env, fs, io};
+use std::{env, fs, io, thread};
 
 use flate2::Compression;
 use flate2::write::ZlibEncoder;
 use sha2::{Digest, Sha256};
 use wasmtime::Engine;
 
-use crate::components::Component;
+/// An error that can leave the thread in which a provider is packed.
+type BuildError = Box<dyn Error + Send + Sync>;
 
 fn main() {
     if let Err(error) = run() {
@@ -27,36 +27,69 @@ fn main() {
     }
 }
 
-/// Builds and packs every provider, and writes `providers.rs`, which the library includes.
-fn run() -> Result<(), Box<dyn Error>> {
-    let out = PathBuf::from(env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?);
+/// Packs every provider, and writes `providers.rs`, which the library includes.
+fn run() -> Result<(), BuildError> {
+    // Cargo also runs this script again whenever that of `pravo-components` has run.
+    println!("cargo::rerun-if-changed=build");
+
     let engine = native::engine(&env::var("TARGET")?)?;
-    let script_built = env::current_exe()?.metadata()?.modified()?;
+    let names = env::var("DEP_PRAVO_COMPONENTS_NAMES")?;
+    let entries: Vec<PathBuf> = thread::scope(|scope| {
+        let engine = engine.as_ref();
+        let threads: Vec<_> = names
+            .split(' ')
+            .map(|name| scope.spawn(move || write_entry(name, engine)))
+            .collect();
+        threads
+            .into_iter()
+            .map(|thread| thread.join().unwrap_or_else(|panic| resume_unwind(panic)))
+            .collect::<Result<_, _>>()
+    })?;
+
     let mut list = String::from("&[\n");
-    for component in components::all(&out)? {
-        let file = out.join(components::short_name(component.name));
-        let sha256 = format!("{:x}", Sha256::digest(&component.bytes));
-        // Compiling takes seconds, so an entry is kept until its component or this script changes.
-        let entry = file.with_extension("rs");
-        let key = format!("// {sha256} {script_built:?}\n");
-        if !fs::read_to_string(&entry).is_ok_and(|entry| entry.ends_with(&key)) {
-            // If the build is interrupted, the old entry must not vouch for the new files.
-            fs::write(&entry, "")?;
-            let provider = pack(&component, &sha256, engine.as_ref(), &file)?;
-            fs::write(&entry, provider + &key)?;
-        }
+    for entry in entries {
         writeln!(list, "    include!({entry:?}),")?;
     }
-    Ok(fs::write(out.join("providers.rs"), list + "]")?)
+    let list_file = directory_from("OUT_DIR")?.join("providers.rs");
+    Ok(fs::write(list_file, list + "]")?)
+}
+
+/// Writes the file with a provider's entry in the list, and returns its path.
+fn write_entry(name: &str, engine: Option<&Engine>) -> Result<PathBuf, BuildError> {
+    let components = directory_from("DEP_PRAVO_COMPONENTS_DIRECTORY")?;
+    let component = fs::read(components.join(format!("{name}.wasm")))?;
+    let sha256 = format!("{:x}", Sha256::digest(&component));
+
+    // Compiling takes seconds, so an entry is kept until its component or this script changes.
+    let file = directory_from("OUT_DIR")?.join(name.replace('/', "-"));
+    let entry = file.with_extension("rs");
+    let script_built = env::current_exe()?.metadata()?.modified()?;
+    let key = format!("// {sha256} {script_built:?}\n");
+    if fs::read_to_string(&entry).is_ok_and(|entry| entry.ends_with(&key)) {
+        return Ok(entry);
+    }
+
+    // If the build is interrupted, the old entry must not vouch for the new files.
+    fs::write(&entry, "")?;
+    let provider = pack(name, &component, &sha256, engine, &file)?;
+    fs::write(&entry, provider + &key)?;
+    Ok(entry)
+}
+
+/// The directory that cargo has put into an environment variable.
+fn directory_from(variable: &str) -> Result<PathBuf, BuildError> {
+    let directory = env::var_os(variable).ok_or_else(|| format!("{variable} is not set"))?;
+    Ok(directory.into())
 }
 
 /// Writes the parts of a provider next to `file`, and returns the expression that includes them.
 fn pack(
-    Component { name, bytes }: &Component,
+    name: &str,
+    bytes: &[u8],
     sha256: &str,
     engine: Option<&Engine>,
     file: &Path,
-) -> Result<String, Box<dyn Error>> {
+) -> Result<String, BuildError> {
     let component = embed(&file.with_extension("wasm.zz"), &compress(bytes)?)?;
     let outline = embed(&file.with_extension("outline"), &outline::of(bytes)?)?;
     let native_code = match engine {

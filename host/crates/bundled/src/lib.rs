@@ -1,14 +1,12 @@
 //! The providers that are built into pravo.
 //!
-//! The build script compiles `providers-wasm/*` to components, and those to native code, so that
-//! the first run on a machine does not have to. `pravo-registry` offers the components, and
+//! The build script compiles the components from `pravo-components` to native code, so that the
+//! first run on a machine does not have to. `pravo-registry` offers the components, and
 //! `pravo-wasm` loads the native code.
 //!
 //! | Question | File |
 //! |---|---|
-//! | How are the components built, and how can prebuilt ones be used? | `build/components.rs` |
-//! | Which edits rebuild them? | `build/inputs.rs` |
-//! | Why do they not contain the paths of the build machine? | `build/remap.rs` |
+//! | What is embedded, and when is it compiled again? | `build/main.rs` |
 //! | What is read without unpacking a component? | `build/outline.rs` |
 //! | Which processors does the native code run on? | `build/native.rs` |
 

@@ -4,14 +4,19 @@
 //! `wasm32-wasip2`. `PRAVO_COMPONENTS=DIR` embeds the prebuilt `DIR/random.wasm` and the others
 //! instead. `PRAVO_WASM_CARGO=PROGRAM` runs that program instead of cargo, if the target needs
 //! another toolchain.
+//!
+//! The build script of `pravo-bundled` gets the result in two variables:
+//! `DEP_PRAVO_COMPONENTS_NAMES` lists the providers, and `DEP_PRAVO_COMPONENTS_DIRECTORY` has a
+//! file `NAMESPACE/NAME.wasm` for each.
+
+mod inputs;
+mod remap;
 
 use std::env;
 use std::error::Error;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-
-use crate::{inputs, is_release, remap};
 
 /// The crate of `NAMESPACE/NAME` is `provider-NAME`.
 const PROVIDERS: &[&str] = &[
@@ -29,45 +34,66 @@ Add it with `rustup target add wasm32-wasip2`; if rustup cannot download, run `m
 set PRAVO_WASM_CARGO to a program that is called like cargo and can build for that target,
 or set PRAVO_COMPONENTS to a directory with NAME.wasm for each folder of providers-wasm";
 
-/// A provider's name and its component.
-pub struct Component {
-    pub name: &'static str,
-    pub bytes: Vec<u8>,
+fn main() {
+    if let Err(error) = run() {
+        println!("cargo::error={}", error.to_string().replace('\n', "\\n"));
+        eprintln!("{error}");
+        std::process::exit(1);
+    }
 }
 
-/// Builds all components, or reads the prebuilt ones.
-pub fn all(out: &Path) -> Result<Vec<Component>, Box<dyn Error>> {
+/// Builds all components, or finds the prebuilt ones, and copies them into `OUT_DIR`.
+fn run() -> Result<(), Box<dyn Error>> {
     for variable in ["PRAVO_COMPONENTS", "PRAVO_WASM_CARGO"] {
         println!("cargo::rerun-if-env-changed={variable}");
     }
+
+    let out = PathBuf::from(env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?);
     let prebuilt = env::var_os("PRAVO_COMPONENTS");
     let directory = match &prebuilt {
         Some(directory) => PathBuf::from(directory),
-        None => build(out)?,
+        None => build(&out)?,
     };
-    let mut components = Vec::new();
+
     for name in PROVIDERS {
-        let file = short_name(name);
-        let named = directory.join(format!("{file}.wasm"));
-        let path = if named.exists() {
-            named
-        } else {
-            directory.join(format!("provider_{file}.wasm"))
-        };
-        let bytes = fs::read(&path)
-            .map_err(|error| format!("cannot read the component {}: {error}", path.display()))?;
+        let component = component_file(&directory, name);
+        copy(&component, &out.join(format!("{name}.wasm")))?;
         // A file that this script has just built would look newer than the script's run, and make
         // the next build run it again.
         if prebuilt.is_some() {
-            println!("cargo::rerun-if-changed={}", path.display());
+            println!("cargo::rerun-if-changed={}", component.display());
         }
-        components.push(Component { name, bytes });
     }
-    Ok(components)
+
+    println!("cargo::metadata=names={}", PROVIDERS.join(" "));
+    println!("cargo::metadata=directory={}", out.display());
+    Ok(())
+}
+
+/// A provider's component in `directory`: `NAME.wasm`, or else the file that cargo writes.
+fn component_file(directory: &Path, provider: &str) -> PathBuf {
+    let name = short_name(provider);
+    let named = directory.join(format!("{name}.wasm"));
+    if named.exists() {
+        named
+    } else {
+        directory.join(format!("provider_{name}.wasm"))
+    }
+}
+
+/// Copies a component without its permissions, so that a read-only original does not keep the next
+/// build from overwriting the copy.
+fn copy(component: &Path, destination: &Path) -> Result<(), Box<dyn Error>> {
+    let bytes = fs::read(component)
+        .map_err(|error| format!("cannot read the component {}: {error}", component.display()))?;
+    if let Some(directory) = destination.parent() {
+        fs::create_dir_all(directory)?;
+    }
+    Ok(fs::write(destination, bytes)?)
 }
 
 /// A provider's name without its namespace.
-pub fn short_name(provider: &str) -> &str {
+fn short_name(provider: &str) -> &str {
     provider.split_once('/').map_or(provider, |(_, name)| name)
 }
 
@@ -80,7 +106,7 @@ fn build(out: &Path) -> Result<PathBuf, Box<dyn Error>> {
         .nth(3)
         .ok_or("the workspace is not where it should be")?
         .to_owned();
-    let profile = if is_release() {
+    let profile = if env::var("PROFILE")? == "release" {
         "component"
     } else {
         "component-dev"
