@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
 use pravo_model::capability::{Access, Allow};
+use pravo_model::opaque_arc::OpaqueArc;
 use pravo_model::provider::{FailureKind, ProviderDiagnostic, Reply};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Path, Type, Value};
@@ -35,7 +36,7 @@ const TERRAFORM_VERSION: &str = "1.14.0";
 
 /// The sessions of one executable.
 pub(crate) struct Sessions {
-    pub(crate) program: Arc<ProviderProgram>,
+    pub(crate) program: OpaqueArc<ProviderProgram>,
     pub(crate) activity: OnceLock<Source>,
     /// The sessions by grants and configuration. The configuration of the unconfigured session is
     /// null.
@@ -45,7 +46,7 @@ pub(crate) struct Sessions {
 impl Sessions {
     pub(crate) fn new(program: ProviderProgram) -> Self {
         Self {
-            program: Arc::new(program),
+            program: OpaqueArc::new(program),
             activity: OnceLock::new(),
             open: Mutex::default(),
         }
@@ -61,7 +62,7 @@ impl Sessions {
     ) -> Arc<Session> {
         let new = || {
             Arc::new(Session::new(
-                Arc::clone(&self.program),
+                self.program.clone(),
                 Arc::clone(schema),
                 allow.clone(),
                 config.clone(),
@@ -79,7 +80,7 @@ impl Sessions {
 /// One configuration of a provider. The session starts its process when a call needs it, and
 /// replaces or stops the process later.
 pub(crate) struct Session {
-    program: Arc<ProviderProgram>,
+    program: OpaqueArc<ProviderProgram>,
     pub(crate) schema: Arc<ProviderSchema>,
     pub(crate) inputs: Inputs,
     allow: Allow,
@@ -117,7 +118,7 @@ pub(crate) type ProcessHandle = Arc<RunningProcess>;
 
 /// A provider's process, with everything that lasts only as long as the process does.
 pub(crate) struct RunningProcess {
-    pub(crate) plugin: Arc<Plugin>,
+    pub(crate) plugin: OpaqueArc<Plugin>,
     /// The results of shared reads. The next process may log in as somebody else, so it starts
     /// without them.
     pub(crate) reads: SharedReads,
@@ -178,7 +179,7 @@ impl RunningProcess {
 
 impl Session {
     pub(crate) fn new(
-        program: Arc<ProviderProgram>,
+        program: OpaqueArc<ProviderProgram>,
         schema: Arc<ProviderSchema>,
         allow: Allow,
         config: Value,
@@ -584,10 +585,7 @@ impl Session {
 
             // Calls may still be running in the old process, so it is stopped only after them.
             let outdated = Arc::downgrade(running);
-            tokio::spawn(stop_when_released(
-                outdated.clone(),
-                Arc::clone(&running.plugin),
-            ));
+            tokio::spawn(stop_when_released(outdated.clone(), running.plugin.clone()));
             slot.retired.push(outdated);
             slot.running = None;
         }
@@ -621,7 +619,7 @@ impl Session {
         }
 
         let running = slot.running.insert(Arc::new(RunningProcess {
-            plugin,
+            plugin: plugin.into(),
             policy,
             named_inputs,
             logins,
@@ -634,14 +632,14 @@ impl Session {
             Arc::downgrade(self),
             self.alive.subscribe(),
             Arc::downgrade(running),
-            Arc::clone(&running.plugin),
+            running.plugin.clone(),
         ));
         Ok(Arc::clone(running))
     }
 }
 
 /// Shuts a plugin down once nothing holds a handle to its process any more.
-async fn stop_when_released(watched: Weak<RunningProcess>, plugin: Arc<Plugin>) {
+async fn stop_when_released(watched: Weak<RunningProcess>, plugin: OpaqueArc<Plugin>) {
     while watched.strong_count() > 0 {
         tokio::time::sleep(RETIREMENT).await;
     }
@@ -658,7 +656,7 @@ async fn stop_when_idle(
     session: Weak<Session>,
     mut alive: watch::Receiver<()>,
     watched: Weak<RunningProcess>,
-    plugin: Arc<Plugin>,
+    plugin: OpaqueArc<Plugin>,
 ) {
     loop {
         if tokio::time::timeout(IDLE, alive.changed()).await.is_ok() {

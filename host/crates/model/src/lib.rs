@@ -29,6 +29,7 @@
 //! | What did an object look like when it was imported? | `imported` |
 //! | Has a secret been purged from a record? | `purged` |
 //! | How is untrusted text displayed safely? | [`text`] |
+//! | Why are some large values behind a trait object? | `opaque_arc` |
 //! | Which release of pravo is this? | `release` |
 //! | What exists only to keep the released API working? | `compat` |
 
@@ -66,6 +67,9 @@ pub mod msgpack;
 #[cfg(feature = "host")]
 pub mod normal;
 pub mod number;
+#[cfg(feature = "host")]
+#[doc(hidden)]
+pub mod opaque_arc;
 pub mod path;
 #[cfg(feature = "host")]
 #[doc(hidden)]

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
 use pravo_files::{Environment, Scope};
 use pravo_model::capability::{FileGrant, Grants, Variable};
+use pravo_model::opaque_arc::OpaqueArc;
 use pravo_model::provider::{Progress, Provider};
 use pravo_net::activity::Recorder;
 use pravo_net::credential::CredentialFiles;
@@ -260,8 +261,8 @@ impl WasmHost {
             .and_then(ProviderWorldPre::new)
             .map_err(failed)?;
         Ok(PreparedComponent {
-            machine,
-            world,
+            machine: machine.into(),
+            world: OpaqueArc::new(world),
             schema: SchemaCell::default(),
             inspection,
         })

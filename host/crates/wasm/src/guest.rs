@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use pravo_files::Environment;
 use pravo_model::capability::{Capability, Grants};
+use pravo_model::opaque_arc::OpaqueArc;
 use pravo_model::provider::Progress;
 use pravo_net::activity::Caller;
 use pravo_net::egress::{Effect, Egress, Network};
@@ -82,8 +83,8 @@ pub(crate) struct ProviderContext {
     pub(crate) limits: Limits,
     pub(crate) files: Arc<FileSandbox>,
     pub(crate) log_rate: LogRate,
-    pub(crate) run: Arc<RunContext>,
-    pub(crate) egress: Egress,
+    pub(crate) run: OpaqueArc<RunContext>,
+    pub(crate) egress: OpaqueArc<Egress>,
     interrupt: CancellationToken,
 }
 
@@ -110,8 +111,8 @@ impl ProviderContext {
             limits,
             files,
             log_rate,
-            run,
-            egress,
+            run: run.into(),
+            egress: OpaqueArc::new(egress),
             interrupt,
         }
     }

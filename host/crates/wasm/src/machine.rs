@@ -14,6 +14,7 @@ use crate::limits::Limits;
 use crate::manifest::Inspection;
 use crate::schema::SchemaCell;
 use crate::ticker::Ticker;
+use pravo_model::opaque_arc::OpaqueArc;
 
 /// What all components of a host share: wasmtime's engine, the timer that interrupts guests, and
 /// the cache of compiled code.
@@ -86,8 +87,8 @@ impl Machine {
 
 /// A component that is ready to be instantiated.
 pub(crate) struct PreparedComponent {
-    pub(crate) machine: Arc<Machine>,
-    pub(crate) world: ProviderWorldPre<Guest>,
+    pub(crate) machine: OpaqueArc<Machine>,
+    pub(crate) world: OpaqueArc<ProviderWorldPre<Guest>>,
     pub(crate) schema: SchemaCell,
     pub(crate) inspection: Inspection,
 }

@@ -50,6 +50,7 @@ use pravo_model::Value;
 pub use pravo_model::capability::Phase;
 use pravo_model::capability::{ClusterSelector, Denial, Grants, Host, SecretSource, SettingError};
 use pravo_model::limits::Limits;
+use pravo_model::opaque_arc::OpaqueArc;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
@@ -167,7 +168,7 @@ impl Network {
 
 /// One provider's access to the network.
 pub struct Egress {
-    network: Arc<Network>,
+    network: OpaqueArc<Network>,
     /// The provider's name in logs.
     name: String,
     grants: Grants,
@@ -199,7 +200,7 @@ impl Egress {
         let configured = Mutex::new(Arc::new(grants.clone()));
         let connections = Arc::new(Semaphore::new(tcp::MAX_CONNECTIONS));
         Self {
-            network,
+            network: network.into(),
             name: name.to_owned(),
             placeholders: Placeholders::new(&grants, []),
             visible_variables: grants.env.iter().map(ToString::to_string).collect(),

@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock};
 use pravo_files::Environment;
 use pravo_legacy::{Binary, GatewayOptions, Inputs};
 use pravo_model::capability::{Allow, InstanceAllow};
+use pravo_model::opaque_arc::OpaqueArc;
 use pravo_model::provider::{Provider, ProviderFailure, Storage};
 use pravo_model::schema::{Kind, ProviderSchema, Relations};
 use pravo_model::settings::Connection;
@@ -27,7 +28,7 @@ use crate::{Error, Loader};
 pub(super) struct BinaryPackage {
     package: Package,
     name: String,
-    sandbox: Arc<SharedSandbox>,
+    sandbox: OpaqueArc<SharedSandbox>,
     /// The installed binary, or `None` if the provider is reattached.
     installed: Option<binary::Binary>,
     schema: OnceLock<Result<Arc<ProviderSchema>, ProviderFailure>>,
@@ -42,7 +43,7 @@ impl BinaryPackage {
     pub(super) fn new(
         package: &Package,
         installed: Option<binary::Binary>,
-        sandbox: Arc<SharedSandbox>,
+        sandbox: OpaqueArc<SharedSandbox>,
     ) -> Self {
         Self {
             package: package.clone(),

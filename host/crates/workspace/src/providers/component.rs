@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use pravo_model::capability::{Access, Allow, ClusterSelector, Grants, InstanceAllow, Needs};
+use pravo_model::opaque_arc::OpaqueArc;
 use pravo_model::provider::{Provider, ProviderFailure};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::settings::Connection;
@@ -96,13 +97,13 @@ impl SharedSandbox {
 pub(super) struct ComponentPackage {
     name: String,
     pinned: PinnedComponent,
-    sandbox: Arc<SharedSandbox>,
+    sandbox: OpaqueArc<SharedSandbox>,
     schema: OnceLock<Arc<ProviderSchema>>,
     compiled: OnceLock<LoadedComponent>,
 }
 
 impl ComponentPackage {
-    pub(super) fn new(pinned: PinnedComponent, sandbox: Arc<SharedSandbox>) -> Self {
+    pub(super) fn new(pinned: PinnedComponent, sandbox: OpaqueArc<SharedSandbox>) -> Self {
         Self {
             name: pinned.locked.package.short(),
             pinned,

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use async_trait::async_trait;
 use pravo_legacy::PrivateFiles;
 use pravo_model::capability::{Grants, InstanceAllow};
+use pravo_model::opaque_arc::OpaqueArc;
 use pravo_model::provider::{
     FileQuery, InputFiles, Provider, ProviderBinding, ProviderFailure, Providers, Storage,
 };
@@ -30,7 +31,7 @@ use crate::{Error, Loader};
 
 /// The providers that a root may start.
 pub(crate) struct LockedProviders {
-    sandbox: Arc<SharedSandbox>,
+    sandbox: OpaqueArc<SharedSandbox>,
     builtin: Arc<dyn Provider>,
     /// The packages, by import path. If a package is unavailable but is needed at most by the
     /// state, its entry holds the reason.
@@ -112,7 +113,7 @@ impl LockedProviders {
             let files = CredentialFiles::of(approved, loader.directory(), loader.environment());
             private_files.add(files.secrets.into_iter().chain(files.scripts));
         }
-        let sandbox = Arc::new(SharedSandbox {
+        let sandbox = OpaqueArc::new(SharedSandbox {
             journal,
             instances: Default::default(),
             loader: loader.clone(),

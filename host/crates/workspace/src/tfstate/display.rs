@@ -6,6 +6,7 @@ use std::fmt;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
 use pravo_model::Address;
+use pravo_model::opaque_arc::OpaqueArc;
 use pravo_model::specification::Kind;
 use pravo_model::state::{StateError, StateView};
 use pravo_terraform::address::InstancePath;
@@ -17,7 +18,7 @@ use super::format::spelling::Spelling;
 /// loaded, and the records without a block when its state is read. An address that is declared in
 /// CUE has no translation.
 #[derive(Default)]
-pub struct TerraformAddresses(RwLock<KnownAddresses>);
+pub struct TerraformAddresses(OpaqueArc<RwLock<KnownAddresses>>);
 
 #[derive(Default)]
 struct KnownAddresses {

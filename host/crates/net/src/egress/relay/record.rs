@@ -13,11 +13,12 @@ use super::{BodyBuffers, Download};
 use crate::egress::policy::CheckedRequest;
 use crate::egress::{Network, Response};
 use crate::error::{Error, ErrorCode};
+use pravo_model::opaque_arc::OpaqueArc;
 
 /// Wraps a download so that its body is recorded as it passes.
 pub(super) fn recorded(
     download: Download,
-    network: Arc<Network>,
+    network: OpaqueArc<Network>,
     request: CheckedRequest,
     buffers: &BodyBuffers,
 ) -> Download {
@@ -45,7 +46,7 @@ pub(super) fn recorded(
 }
 
 struct ResponseRecorder {
-    network: Arc<Network>,
+    network: OpaqueArc<Network>,
     request: CheckedRequest,
     /// The announced length of the body.
     length: Option<usize>,
