@@ -170,13 +170,18 @@ fn open_outcome(reply: Coded<Reply<OpenedEphemeral>>, kind: &Type) -> types::Ope
     }
 }
 
+/// Encodes a provider's schema. This function is not generic, so that the encoder is compiled once
+/// with the SDK, and not again in every build of a provider.
+fn encoded_schema(server: &Server) -> Vec<u8> {
+    // Encoding cannot fail, because a schema is plain data. The host would reject an empty answer.
+    rmp_serde::to_vec_named(server.schema()).unwrap_or_default()
+}
+
 impl<S: Source> Guest for Component<S> {
     type Configured = ConfiguredProvider;
 
     fn schema() -> Vec<u8> {
-        // Encoding cannot fail, because a schema is plain data. The host would reject an empty
-        // answer.
-        rmp_serde::to_vec_named(S::server().schema()).unwrap_or_default()
+        encoded_schema(&S::server())
     }
 
     fn validate_provider(config: Vec<u8>) -> Vec<types::Diagnostic> {
