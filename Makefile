@@ -27,6 +27,8 @@ help:
 	@echo "make docs     build the manual as a searchable site, $(TARGET_DIR)/book/index.html"
 	@echo "make clean    remove $(TARGET_DIR)"
 
+# Incremental compilation adds a quarter to the first build of pravo's own crates. `.ci/test` turns it off too, and so reuses this build.
+demo: export CARGO_INCREMENTAL ?= 0
 demo:
 	@$(ENVIRONMENT) cargo build --locked --workspace --bin pravo && .ci/demo "$(TARGET_DIR)/debug/pravo"
 
