@@ -10,6 +10,7 @@ fn main() {
     }
     if is_release() {
         linker::merge_functions();
+        linker::pack_relocations();
     }
 }
 
