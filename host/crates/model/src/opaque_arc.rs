@@ -3,6 +3,7 @@
 use std::borrow::Borrow;
 use std::fmt;
 use std::ops::Deref;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
 /// An [`Arc`] that hides the fields of its value from the compiler's checks of `Send` and `Sync`.
@@ -45,6 +46,10 @@ impl<T: fmt::Debug> fmt::Debug for OpaqueArc<T> {
         T::fmt(self, f)
     }
 }
+
+// An `Arc` has these traits, and the released types that hold this pointer have to keep them.
+impl<T: RefUnwindSafe> UnwindSafe for OpaqueArc<T> {}
+impl<T: RefUnwindSafe> RefUnwindSafe for OpaqueArc<T> {}
 
 impl<T> Deref for OpaqueArc<T> {
     type Target = T;
