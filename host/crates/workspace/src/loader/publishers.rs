@@ -155,18 +155,37 @@ fn s3_compatible_server(backend: &Backend, environment: &Environment) -> Option<
         .or_else(|| variables.iter().find_map(|name| environment.text(name)))?;
 
     let url = if endpoint.contains("://") {
-        Url::parse(endpoint).ok()?
+        Url::parse(endpoint).ok()
     } else {
-        Url::parse(&format!("https://{endpoint}")).ok()?
+        Url::parse(&format!("https://{endpoint}")).ok()
     };
-    let host = url.host_str()?;
-    if host.ends_with(".amazonaws.com") || host.ends_with(".amazonaws.com.cn") {
+    let Some(host) = url.as_ref().and_then(Url::host_str) else {
+        // Opening the backend reports the mistake. Until then, its state must not pass for one at
+        // AWS. The text is left out, because it may contain a password.
+        return Some("an invalid endpoint".to_owned());
+    };
+    if is_amazon_s3(host) {
         return None;
     }
-    Some(match url.port() {
+    Some(match url.as_ref().and_then(Url::port) {
         Some(port) => format!("{host}:{port}"),
         None => host.to_owned(),
     })
+}
+
+/// Whether a host is an endpoint of Amazon S3, such as `s3-fips.us-east-1.amazonaws.com`. The
+/// machines and load balancers of AWS's customers have names in the same domains.
+fn is_amazon_s3(host: &str) -> bool {
+    let host = host.strip_suffix(".cn").unwrap_or(host);
+    let Some(subdomain) = host.strip_suffix(".amazonaws.com") else {
+        return false;
+    };
+    // The owner of a load balancer chooses the start of its name.
+    let labels: Vec<&str> = subdomain.split('.').collect();
+    let names_s3 = labels
+        .iter()
+        .any(|label| *label == "s3" || label.starts_with("s3-"));
+    names_s3 && !labels.contains(&"elb")
 }
 
 /// An absolute path without links and `..`. Neither the file nor its directory need exist yet.
@@ -253,6 +272,13 @@ mod tests {
         assert_ne!(at("https://one.example"), at("https://one.example:9000"));
         assert_ne!(at("https://one.example"), at_aws);
         assert_eq!(at("https://s3-fips.us-east-1.amazonaws.com"), at_aws);
+        for own_server in [
+            "http://ec2-192-0-2-1.eu-west-1.compute.amazonaws.com",
+            "https://s3-minio-123.eu-west-1.elb.amazonaws.com",
+            "https://not a host",
+        ] {
+            assert_ne!(at(own_server), at_aws, "{own_server}");
+        }
 
         let older = json!({"bucket": "b", "key": "k", "endpoint": "ONE.example"});
         assert_eq!(identity("s3", older, &[]), at("https://one.example/"));
