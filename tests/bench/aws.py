@@ -85,13 +85,18 @@ def moto():
             server.kill()
 
 
+def without_default_tags(code: str) -> str:
+    """The AWS provider 6 sends a bucket's tags with the request that creates it. moto ignores them there, so both tools would plan an update afterwards."""
+    return ''.join(line for line in code.splitlines(keepends=True) if 'default_tags' not in line)
+
+
 # An `endpoints` block costs the provider about four processor seconds at each start, so AWS_ENDPOINT_URL names moto instead.
 def cue_provider():
-    return (PROJECT / 'main.cue').read_text().split('\nassets:')[0].replace('"encoding/json"', '')
+    return without_default_tags((PROJECT / 'main.cue').read_text().split('\nassets:')[0].replace('"encoding/json"', ''))
 
 
 def hcl_provider():
-    return (PROJECT / 'main.tf').read_text().split('\nresource')[0]
+    return without_default_tags((PROJECT / 'main.tf').read_text().split('\nresource')[0])
 
 
 def megabytes_below(pid):
