@@ -18,8 +18,8 @@ const LAYERS: &[&str] = &[
     "workspace",
     "init",
     "run",
-    "repository",
     "migration",
+    "repository",
     "commands",
 ];
 

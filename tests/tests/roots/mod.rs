@@ -7,6 +7,7 @@ mod oracle;
 mod planning;
 mod saved;
 mod selection;
+mod shared_roots;
 
 use pravo_tests::support::sandbox::{Ran, Sandbox};
 use serde_json::Value as Json;

@@ -42,8 +42,8 @@
 //! | `workspace` | How is a root opened with its state? Which `outputs` are shown? Which provisioners may run (`shell`)? |
 //! | `init` | What does `pravo init` install, and what needs approval? |
 //! | `run` | What is checked around a `plan`? When does an `apply` lock and publish? Does a `saved` plan belong to this state? |
-//! | `repository` | Which roots does a pattern match, in which order do they run, and what do they pass to each other? |
 //! | `migration` | How is a Terraform state imported, exported, listed and shared? |
+//! | `repository` | Which roots does a pattern match, in which order do they run, and what do they pass to each other? |
 //! | `commands` | How is a root validated, tested (`scratch`) or checked for an editor (`preview`)? How does Terraform run a component (`served`)? |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]

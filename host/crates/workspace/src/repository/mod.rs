@@ -8,6 +8,7 @@
 //! |---|---|
 //! | Which directories are roots? | `discovery` |
 //! | Which variables and which stage does each root get? | `selection` |
+//! | Which roots does the destroy of one stage leave alone? | `shared_roots` |
 //! | Which states does a root own, and which does it read? | `inspection` |
 //! | Which root depends on which, and which outputs does a dependent get? | `links` |
 //! | When does a root get its turn? | `schedule` |
@@ -25,6 +26,7 @@ mod planning;
 mod saved;
 mod schedule;
 mod selection;
+mod shared_roots;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

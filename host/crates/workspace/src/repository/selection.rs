@@ -8,7 +8,7 @@ use pravo_specification::load::{Stages, TagUsage};
 
 use super::discovery::{FoundRoots, parse_leniently};
 use super::schedule::in_parallel;
-use super::{RepositoryRoot, RepositoryTask};
+use super::{RepositoryRoot, RepositoryTask, shared_roots};
 use crate::base::values::some_of;
 use crate::loader::shared_tags::takes;
 use crate::root::UnlinkedRoot;
@@ -37,7 +37,7 @@ enum StageMatch {
 /// Gives the roots their variables and their stage, and leaves out those of other stages.
 ///
 /// # Errors
-/// If no root has one of the variables, or the stage.
+/// If no root has one of the variables or the stage, or if a destroy would mix stages.
 pub(super) fn select(
     base: &Loader,
     roots: Vec<RepositoryRoot>,
@@ -69,10 +69,8 @@ pub(super) fn select(
             Ok(share) => {
                 let has_stage = share.stage == StageMatch::HasIt || has_stage_tag(&share.loader)?;
                 if task == RepositoryTask::Destroy && is_one_stage && !has_stage {
-                    selected.left_out.push(format!(
-                        "{} is left out, because it does not belong to this stage alone.",
-                        root.name
-                    ));
+                    let sentence = shared_roots::explanation(&root.name);
+                    selected.left_out.push(sentence);
                     continue;
                 }
                 root.loader = share.loader;
@@ -84,6 +82,10 @@ pub(super) fn select(
             Err(error) => root.problem = Some(error),
         }
         selected.roots.push(root);
+    }
+
+    if task == RepositoryTask::Destroy {
+        shared_roots::leave_out(&mut selected, parallelism)?;
     }
     Ok(selected)
 }

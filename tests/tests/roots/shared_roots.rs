@@ -1,0 +1,121 @@
+//! The destroy of one stage keeps what other stages need, however that stage was chosen.
+
+use pravo_tests::support::sandbox::Sandbox;
+
+use super::{APPLY, NETWORK, SHOP, addresses, final_statuses, remote_state, write_cue};
+
+const DESTROY: &str = "destroy ./... --auto-approve";
+const STAGES: &str = r#"$settings: {stages: ["dev", "prod"], default_stage: "dev"}"#;
+const LEFT_OUT: &str = "network is left out, because it does not belong to this stage alone";
+
+/// `shop` has the given settings, and reads `network`, which has no stages.
+fn shop_and_network(settings: &str) -> Sandbox {
+    let repository = Sandbox::new();
+    write_cue(&repository, "network", &[], NETWORK);
+    let shop = format!("{settings}\n{SHOP}");
+    write_cue(&repository, "shop", &["network"], &shop);
+    repository.pravo("init ./... --approve").exits(0);
+    repository.pravo(APPLY).exits(0);
+    repository
+}
+
+/// The same two roots as Terraform projects. `shop` has the workspaces `default` and `prod`.
+fn projects_with_workspaces() -> Sandbox {
+    let repository = Sandbox::new();
+    let resource = "resource \"terraform_data\" \"subnet\" {}\n";
+    let output = "output \"subnet\" { value = terraform_data.subnet.id }\n";
+    repository.write("network/main.tf", format!("{resource}{output}"));
+    let server = "resource \"terraform_data\" \"server\" {}\n";
+    repository.write("shop/main.tf", remote_state("network") + server);
+
+    repository.pravo("init ./... --approve").exits(0);
+    repository.pravo(APPLY).exits(0);
+    let created = repository.pravo("-C shop state create --stage prod");
+    created.exits(0);
+    repository.pravo(&format!("{APPLY} --stage prod")).exits(0);
+    repository
+}
+
+#[test]
+fn the_default_stage_leaves_a_root_without_stages_alone() {
+    let repository = shop_and_network(STAGES);
+    repository.pravo(&format!("{APPLY} --stage prod")).exits(0);
+
+    repository.pravo(DESTROY).exits(0).says(&[LEFT_OUT]);
+    assert_eq!(addresses(&repository, "shop"), "");
+    assert_eq!(
+        final_statuses(&repository, "plan ./... --stage prod", 0),
+        "network:unchanged shop:unchanged"
+    );
+}
+
+#[test]
+fn a_saved_plan_leaves_that_root_alone_too() {
+    let repository = shop_and_network(STAGES);
+    let planned = repository.pravo("plan ./... --destroy --out all.plan");
+    planned.exits(0).says(&[LEFT_OUT]);
+
+    assert_eq!(
+        final_statuses(&repository, "apply all.plan", 0),
+        "shop:applied"
+    );
+}
+
+#[test]
+fn a_variable_that_chooses_the_state_counts_as_a_stage() {
+    let settings = r#"environment: *"dev" | "prod" @tag(environment)
+$settings: state: redb: path: "\(environment).state""#;
+    let repository = shop_and_network(settings);
+    let apply_prod = format!("{APPLY} -t environment=prod");
+    repository.pravo(&apply_prod).exits(0);
+
+    for command in [DESTROY, &format!("{DESTROY} -t environment=prod")] {
+        repository.pravo(command).exits(0).says(&[LEFT_OUT]);
+        assert!(addresses(&repository, "network").contains("subnet"));
+    }
+}
+
+#[test]
+fn the_default_workspace_is_a_stage_if_there_is_another() {
+    for option in ["", "--stage default"] {
+        let repository = projects_with_workspaces();
+        let destroyed = repository.pravo(&format!("{DESTROY} {option}"));
+        destroyed.exits(0).says(&[LEFT_OUT]);
+
+        assert!(!addresses(&repository, "shop").contains("server"));
+        assert_eq!(
+            final_statuses(&repository, "plan ./... --stage prod", 0),
+            "network:unchanged shop:unchanged"
+        );
+    }
+}
+
+#[test]
+fn roots_with_different_default_stages_are_not_destroyed_together() {
+    let repository = shop_and_network(STAGES);
+    let dns = "$settings: {stages: [\"prod\"], default_stage: \"prod\"}\nzone: #Data";
+    write_cue(&repository, "dns", &[], dns);
+    repository.pravo("init ./... --approve").exits(0);
+    repository.pravo(APPLY).exits(0);
+
+    let refused = repository.pravo(DESTROY).exits(1);
+    refused.says(&["different stages", "dev: shop", "prod: dns", "--stage"]);
+    assert!(addresses(&repository, "shop").contains("server"));
+
+    assert_eq!(
+        final_statuses(&repository, &format!("{DESTROY} --stage dev"), 0),
+        "shop:applied"
+    );
+    assert!(addresses(&repository, "dns").contains("zone"));
+}
+
+#[test]
+fn nothing_is_destroyed_while_a_root_has_no_stage_chosen() {
+    let repository = shop_and_network(STAGES);
+    let without_default = format!("$settings: stages: [\"dev\", \"prod\"]\n{SHOP}");
+    write_cue(&repository, "shop", &["network"], &without_default);
+
+    let refused = repository.pravo(DESTROY).exits(1);
+    refused.says(&["no stage is chosen"]);
+    assert!(addresses(&repository, "network").contains("subnet"));
+}
