@@ -400,3 +400,27 @@ value: $aws.#Resource.aws_ssm_parameter & {name: "/value", type: "String", value
     let plan = project.pravo("plan").exits(0).prints(&["1 to change"]);
     assert!(!plan.stdout.contains("outside of pravo"), "{}", plan.stdout);
 }
+
+#[test]
+fn an_undo_does_not_warn_of_deprecated_blocks_that_nobody_has_written() {
+    let main = r#"package demo
+import "pravo.dev/providers/hashicorp/aws"
+$aws: aws.#Provider & {
+    region: "us-east-1", access_key: "test", secret_key: "test"
+    s3_use_path_style: true, skip_credentials_validation: true, skip_requesting_account_id: true
+}
+uploads: $aws.#Resource.aws_s3_bucket & {bucket: "uploads", tags: owner: "shop"}
+"#;
+    let Some(project) = Project::of(main) else {
+        return;
+    };
+    project.expect("apply --auto-approve", 0, &["1 added"]);
+    project.edit("shop", "mail");
+    project.expect("apply --auto-approve", 0, &["1 changed"]);
+
+    let undone = project.pravo("undo 2 --auto-approve").exits(0);
+    assert!(!undone.stderr.contains("deprecated"), "{}", undone.stderr);
+
+    project.edit("mail", "shop");
+    project.expect("plan -refresh=all", 0, &["No changes"]);
+}

@@ -19,7 +19,7 @@ use crate::records::Record;
 use crate::shape::clear;
 
 /// Removes from `body` the attributes that the specification does not set, and that are empty or
-/// computed. An attribute that the undo changes is kept.
+/// filled in by the provider. An attribute that the undo changes is kept.
 ///
 /// `earlier` is the object to restore, `written` the configuration that the specification has now,
 /// and `current` the present record.
@@ -47,11 +47,15 @@ pub(super) fn leave_out(
             .attribute(name)
             .is_some_and(|attribute| attribute.computed);
 
-        let is_unset = is_unchanged && written.is_null() && (is_computed || value.is_zero());
+        // A schema cannot mark a block as computed. Providers fill in their deprecated blocks,
+        // such as the `versioning` of an S3 bucket, and warn if a configuration has one.
+        let block = nested_block(Some(&subject.schema().block), name);
+        let is_filled_in = is_computed || block.is_some_and(|block| block.deprecated.is_some());
+
+        let is_unset = is_unchanged && written.is_null() && (is_filled_in || value.is_zero());
         if is_unset {
             return None;
         }
-        let block = nested_block(Some(&subject.schema().block), name);
         Some((
             name.clone(),
             without_unset(value, ty, block, &[written], is_unchanged),
