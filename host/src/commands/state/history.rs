@@ -231,10 +231,11 @@ impl LoggedTransaction {
         let Origin {
             user, host, job, ..
         } = self.origin.clone().unwrap_or_default();
-        let who = if self.origin.is_some() {
-            format!("{user}@{host}")
-        } else {
+        // A change by Terraform has no author until a pravo run stores it.
+        let who = if user.is_empty() && host.is_empty() {
             String::new()
+        } else {
+            format!("{user}@{host}")
         };
 
         let providers: Vec<String> = self.providers.iter().map(LoggedProvider::label).collect();

@@ -160,3 +160,18 @@ output "host" { value = terraform_data.db.output }
     assert_eq!(team.ours("output -raw host").exits(0).stdout, "two");
     team.ours(IS_CURRENT).exits(0);
 }
+
+#[test]
+fn the_log_names_no_author_for_a_colleagues_apply_that_pravo_has_only_read() {
+    let Some(team) = Team::with(&object("first")) else {
+        return;
+    };
+    team.join();
+    team.write("more.tf", &object("second"));
+    team.colleague(APPLY).exits(0);
+
+    let log = team.checkout.0.pravo("state log").exits(0).stdout;
+    let newest = log.lines().next().expect("the log has entries");
+    assert!(newest.contains("terraform_data.second"), "{log}");
+    assert!(!newest.contains('@'), "{log}");
+}
