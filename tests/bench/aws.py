@@ -9,6 +9,7 @@ import contextlib
 import glob
 import os
 import pathlib
+import shutil
 import socket
 import subprocess
 import tempfile
@@ -18,6 +19,8 @@ import time
 import measure
 
 PROJECT = pathlib.Path(__file__).parent.parent / 'projects' / 'aws'
+# Unlike moto's own server, this one keeps the tags that version 6 of the AWS provider sends when it creates a bucket.
+MOCK_AWS = pathlib.Path(__file__).parent.parent / 'src' / 'support' / 'mock_aws.py'
 ENVIRONMENT = {'CHECKPOINT_DISABLE': '1', 'AWS_EC2_METADATA_DISABLED': 'true', 'TF_CLI_CONFIG_FILE': os.devnull}
 CUE = r'''
 for i in %s {
@@ -74,7 +77,9 @@ HCL = {
 def moto():
     with socket.create_server(('127.0.0.1', 0)) as free:
         port = free.getsockname()[1]
-    with subprocess.Popen(['moto_server', '-H', '127.0.0.1', '-p', str(port)], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
+    # moto may be in a virtual environment, whose Python is next to the server's script.
+    python = pathlib.Path(shutil.which('moto_server') or 'moto_server').resolve(strict=True).with_name('python3')
+    with subprocess.Popen([python, '-c', MOCK_AWS.read_text(), '-H', '127.0.0.1', '-p', str(port)], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
         try:
             for _ in range(600):
                 with contextlib.suppress(OSError), socket.create_connection(('127.0.0.1', port)):
@@ -85,18 +90,13 @@ def moto():
             server.kill()
 
 
-def without_default_tags(code: str) -> str:
-    """The AWS provider 6 sends a bucket's tags with the request that creates it. moto ignores them there, so both tools would plan an update afterwards."""
-    return ''.join(line for line in code.splitlines(keepends=True) if 'default_tags' not in line)
-
-
 # An `endpoints` block costs the provider about four processor seconds at each start, so AWS_ENDPOINT_URL names moto instead.
 def cue_provider():
-    return without_default_tags((PROJECT / 'main.cue').read_text().split('\nassets:')[0].replace('"encoding/json"', ''))
+    return (PROJECT / 'main.cue').read_text().split('\nassets:')[0].replace('"encoding/json"', '')
 
 
 def hcl_provider():
-    return without_default_tags((PROJECT / 'main.tf').read_text().split('\nresource')[0])
+    return (PROJECT / 'main.tf').read_text().split('\nresource')[0]
 
 
 def megabytes_below(pid):
