@@ -62,6 +62,27 @@ fn one_command_creates_the_states_on_the_first_day() {
 }
 
 #[test]
+fn a_project_serves_all_stages_unless_pravo_or_its_backend_has_the_workspace() {
+    let repository = two_projects();
+    repository.pravo("init ./... --approve").exits(0);
+    repository.pravo("state create ./...").exits(0);
+    repository.pravo(APPLY).exits(0);
+    let created = repository.pravo("-C shop state create --stage prod");
+    created.exits(0);
+
+    assert_eq!(
+        final_statuses(&repository, &format!("{APPLY} --stage prod"), 0),
+        "network:unchanged shop:applied"
+    );
+
+    // Terraform's workspace counts although pravo has not imported it.
+    let workspace = "network/terraform.tfstate.d/prod/terraform.tfstate";
+    repository.write(workspace, NETWORK_STATE);
+    let refused = repository.pravo("plan ./... --stage prod").exits(1);
+    refused.says(&["pravo.state@prod", "import-tfstate"]);
+}
+
+#[test]
 fn no_state_is_created_if_terraform_has_or_may_have_one() {
     let repository = two_projects();
     repository.write("network.tfstate", NETWORK_STATE);

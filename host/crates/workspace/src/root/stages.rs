@@ -8,6 +8,7 @@ use pravo_specification::load::{StageChoice, Stages};
 use pravo_terraform::tree::is_project;
 
 use crate::base::blocking::blocking;
+use crate::loader::backend::backend_of;
 use crate::parameters::workspaces::{self, DEFAULT, DELETE_COMMAND};
 use crate::sync::last_command;
 use crate::{Error, Loader};
@@ -156,11 +157,17 @@ fn workspace_exists(loader: &Loader, root: &Root, state: &StateSettings) -> Resu
         .project()
         .is_some_and(|tree| tree.module.backend.is_some());
     let backend = match loader.followed_backend()? {
-        Some(backend) if backend.is_supported() => backend,
+        Some(backend) => backend,
         None if !has_block => Default::default(),
-        // pravo cannot ask this backend. A plan refuses the empty state for the same reason.
-        _ => return Ok(true),
+        None if loader.trust().is_reviewed() => backend_of(loader, root, &[])?,
+        // The block of a pull request could name any server.
+        None => return Ok(true),
     };
+    // pravo cannot ask this backend. A plan refuses the empty state for the same reason.
+    if !backend.is_supported() {
+        return Ok(true);
+    }
+
     let source = loader
         .open_backend(&backend, root.workspace())
         .map_err(Error::of)?;
