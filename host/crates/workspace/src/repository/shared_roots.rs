@@ -19,6 +19,8 @@ use crate::{Error, Loader};
 enum DestroyedState {
     /// The state of this stage or workspace.
     OfStage(String),
+    /// The root lists stages, but none is chosen. The root reports that error in its turn.
+    OfUnchosenStage,
     /// One of several states, which a variable chooses.
     ChosenByVariable,
     /// The root's only state, which serves all stages.
@@ -35,16 +37,20 @@ pub(super) fn leave_out(selected: &mut FoundRoots, parallelism: usize) -> Result
     })?;
     require_one_stage(&selected.roots, &states)?;
 
-    let mut known = states.iter().flatten();
-    let has_stage = known
-        .clone()
-        .any(|state| matches!(state, DestroyedState::OfStage(_)));
-    let has_variable = known.any(|state| matches!(state, DestroyedState::ChosenByVariable));
+    let mut has_stage = false;
+    let mut has_variable = false;
+    for state in states.iter().flatten() {
+        match state {
+            DestroyedState::OfStage(_) | DestroyedState::OfUnchosenStage => has_stage = true,
+            DestroyedState::ChosenByVariable => has_variable = true,
+            DestroyedState::Only => {}
+        }
+    }
 
     let roots = std::mem::take(&mut selected.roots);
     for (mut root, state) in roots.into_iter().zip(states) {
         let may_be_shared = match state {
-            Ok(DestroyedState::OfStage(_)) => false,
+            Ok(DestroyedState::OfStage(_) | DestroyedState::OfUnchosenStage) => false,
             // Nothing ties the variable to the stage of the other roots.
             Ok(DestroyedState::ChosenByVariable) => has_stage,
             Ok(DestroyedState::Only) => has_stage || has_variable,
@@ -71,10 +77,9 @@ pub(super) fn explanation(root: &str) -> String {
 fn destroyed_state(loader: &Loader) -> Result<DestroyedState, Error> {
     let root = loader.parse_sharing_tags()?;
     if let Some(stages) = root.stages() {
-        // Without a selection, the root fails later and asks for a stage.
         return Ok(match stages.selected() {
             Some(name) => DestroyedState::OfStage(name.to_owned()),
-            None => DestroyedState::ChosenByVariable,
+            None => DestroyedState::OfUnchosenStage,
         });
     }
 
