@@ -119,3 +119,29 @@ fn nothing_is_destroyed_while_a_root_has_no_stage_chosen() {
     refused.says(&["no stage is chosen"]);
     assert!(addresses(&repository, "network").contains("subnet"));
 }
+
+#[test]
+fn a_root_that_reads_the_stage_but_has_one_state_is_shared() {
+    let repository = shop_and_network(STAGES);
+    let labelled = format!("label: *\"all\" | string @tag(stage)\n{NETWORK}");
+    write_cue(&repository, "network", &[], &labelled);
+
+    let destroyed = repository.pravo(&format!("{DESTROY} -t stage=dev"));
+    destroyed.exits(0).says(&[LEFT_OUT]);
+    assert!(addresses(&repository, "network").contains("subnet"));
+}
+
+#[test]
+fn a_syntax_error_that_hides_the_stages_keeps_a_root_without_outputs() {
+    let repository = shop_and_network(STAGES);
+    write_cue(&repository, "dns", &[], "zone: #Data");
+    repository.pravo("init ./... --approve").exits(0);
+    repository.pravo(APPLY).exits(0);
+
+    write_cue(&repository, "shop", &[], &format!("{STAGES}\nserver: {{"));
+    assert_eq!(
+        final_statuses(&repository, DESTROY, 1),
+        "shop:failed network:skipped dns:skipped"
+    );
+    assert!(addresses(&repository, "dns").contains("zone"));
+}

@@ -64,6 +64,8 @@ struct RepositoryRoot {
     /// Why the root cannot be loaded, if it cannot.
     problem: Option<Error>,
     has_outputs: bool,
+    /// In a destroy, whether the root has no stages while those of another root cannot be read.
+    may_serve_unknown_stages: bool,
 }
 
 /// What the roots are needed for.
@@ -247,6 +249,7 @@ impl RepositoryRoot {
             loader,
             problem: None,
             has_outputs: false,
+            may_serve_unknown_stages: false,
         }
     }
 }

@@ -180,12 +180,8 @@ impl Repository {
         root: &RepositoryRoot,
         request: &PlanRequest<'_>,
     ) -> TurnOutcome<RootReview> {
-        let possible_dependents = self.possible_dependents(root);
-        if !possible_dependents.is_empty() {
-            return TurnOutcome::Stopped(RootReview {
-                waits_for: possible_dependents,
-                ..self.new_review(index)
-            });
+        if self.may_have_unknown_dependents(root) {
+            return TurnOutcome::Stopped(self.skipped_for_unreadable_roots(index));
         }
 
         let planned = wait_for(self.open_and_plan(index, root, request));
@@ -207,6 +203,11 @@ impl Repository {
             }
         };
         review.set_plan(&plan);
+
+        // Other stages may need this root's objects. Only the plan can tell whether it has any.
+        if root.may_serve_unknown_stages && review.status != RootStatus::Unchanged {
+            return TurnOutcome::Stopped(self.skipped_for_unreadable_roots(index));
+        }
         request.observer.planned(&review, Ok(&plan));
 
         match outputs {
@@ -239,13 +240,22 @@ impl Repository {
         Ok((workspace, plan))
     }
 
-    /// In a destroy, the roots whose errors hide whether they read the outputs of `root`.
-    fn possible_dependents(&self, root: &RepositoryRoot) -> Vec<String> {
-        if self.task != RepositoryTask::Destroy || !root.has_outputs || root.problem.is_some() {
-            return Vec::new();
+    /// In a destroy, whether the errors of another root hide if it reads the outputs of `root`.
+    fn may_have_unknown_dependents(&self, root: &RepositoryRoot) -> bool {
+        self.task == RepositoryTask::Destroy
+            && root.has_outputs
+            && root.problem.is_none()
+            && self.roots.iter().any(|other| other.problem.is_some())
+    }
+
+    /// The review of a root that is not destroyed because other roots cannot be read.
+    fn skipped_for_unreadable_roots(&self, index: usize) -> RootReview {
+        let unreadable = self.roots.iter().filter(|root| root.problem.is_some());
+        RootReview {
+            status: RootStatus::Skipped,
+            waits_for: unreadable.map(|root| root.name.clone()).collect(),
+            ..self.new_review(index)
         }
-        let unreadable = self.roots.iter().filter(|other| other.problem.is_some());
-        unreadable.map(|other| other.name.clone()).collect()
     }
 
     /// A review that says only what the root reads.

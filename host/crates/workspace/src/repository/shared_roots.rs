@@ -3,7 +3,7 @@
 //! A command does not have to name a stage to be in one. `$settings.default_stage`, a selected
 //! workspace or the default of a variable can choose it too, so each root is asked for its stage.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_diag::Diagnostic;
 use pravo_specification::load::Stages;
@@ -47,8 +47,17 @@ pub(super) fn leave_out(selected: &mut FoundRoots, parallelism: usize) -> Result
         }
     }
 
+    // A root that cannot be read may have stages, which may need any root without stages.
+    let has_unreadable_root = states.iter().any(Result::is_err);
+
     let roots = std::mem::take(&mut selected.roots);
     for (mut root, state) in roots.into_iter().zip(states) {
+        let has_no_stage = matches!(
+            state,
+            Ok(DestroyedState::Only | DestroyedState::ChosenByVariable)
+        );
+        root.may_serve_unknown_stages = has_unreadable_root && has_no_stage;
+
         let may_be_shared = match state {
             Ok(DestroyedState::OfStage(_) | DestroyedState::OfUnchosenStage) => false,
             // Nothing ties the variable to the stage of the other roots.
@@ -92,17 +101,18 @@ fn destroyed_state(loader: &Loader) -> Result<DestroyedState, Error> {
         }
     }
 
-    let tags = loader.parameters.given_tags(loader.environment())?;
-    let stage_tag = tags.values.into_iter().find(|(tag, _)| tag == Stages::TAG);
-    if let Some((_, Some(name))) = stage_tag {
-        return Ok(DestroyedState::OfStage(name));
+    // A root may read the variable `stage` and still have a single state.
+    let state_tags: BTreeSet<String> = root.state_tags().into_iter().flatten().collect();
+    if state_tags.is_empty() {
+        return Ok(DestroyedState::Only);
     }
 
-    if root.state_tags().iter().any(|tags| !tags.is_empty()) {
-        Ok(DestroyedState::ChosenByVariable)
-    } else {
-        Ok(DestroyedState::Only)
-    }
+    let tags = loader.parameters.given_tags(loader.environment())?;
+    let stage_tag = tags.values.into_iter().find(|(tag, _)| tag == Stages::TAG);
+    Ok(match stage_tag {
+        Some((tag, Some(name))) if state_tags.contains(&tag) => DestroyedState::OfStage(name),
+        _ => DestroyedState::ChosenByVariable,
+    })
 }
 
 /// Fails if the roots have different stages, for example as their defaults. Destroying `dev` in one
