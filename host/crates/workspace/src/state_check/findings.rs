@@ -264,13 +264,19 @@ fn terraform_trace(state: &str, name: &str, is_certain: bool, is_project: bool) 
     let advice = if is_project {
         "check that the right workspace is selected; terraform state pull | pravo state import-tfstate - \
          takes them over"
-    } else {
+    } else if is_certain {
         "to take them over, run terraform state pull | pravo state import-tfstate -"
+    } else {
+        "if that state belongs to this root, run terraform state pull | pravo state import-tfstate -\n\
+         if it belongs to another root, go on: this warning ends with the first apply"
+    };
+    let detail = if is_certain {
+        "pravo does not read it, so an apply would create its objects a second time."
+    } else {
+        "pravo does not read it. If it is this root's, an apply would create its objects a second time."
     };
     with_advice(
-        Diagnostic::warning("state.terraform", summary).with_detail(
-            "pravo does not read it, so an apply would create its objects a second time.",
-        ),
+        Diagnostic::warning("state.terraform", summary).with_detail(detail),
         is_certain,
         advice,
     )
