@@ -265,6 +265,9 @@ fn a_deleted_workspace_is_gone_although_it_was_synced() {
     checkout.ok("workspace select default");
     checkout.ok("workspace delete dev");
     assert_eq!(checkout.ok("workspace list").trim(), "* default");
+
+    let refused = checkout.0.pravo("apply --stage dev --auto-approve");
+    refused.exits(1).says(&["no such workspace"]);
 }
 
 #[test]
