@@ -306,10 +306,14 @@ pub(crate) fn results_text(
             .collect();
         let advice = if !unplanned.is_empty() {
             let names = some_of(&unplanned, MOST_NAMED);
-            format!(
-                "To finish, fix the errors in {names} and run the same command again, or leave \
-                 {names} out of the pattern."
-            )
+            let fix =
+                format!("To finish, fix the errors in {names} and run the same command again");
+            // A destroy without those roots would delete what they still need.
+            if is_destroy {
+                format!("{fix}.")
+            } else {
+                format!("{fix}, or leave {names} out of the pattern.")
+            }
         } else if is_saved && count(RootOutcome::NotApproved) > 0 {
             "To finish, create a new plan.".to_owned()
         } else {

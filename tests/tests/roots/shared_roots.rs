@@ -145,3 +145,109 @@ fn a_syntax_error_that_hides_the_stages_keeps_a_root_without_outputs() {
     );
     assert!(addresses(&repository, "dns").contains("zone"));
 }
+
+/// `dns` has no stages and no outputs, and has been applied.
+fn shared_dns() -> Sandbox {
+    let repository = Sandbox::new();
+    write_cue(&repository, "dns", &[], "zone: #Data");
+    repository.pravo("init ./... --approve").exits(0);
+    repository.pravo(APPLY).exits(0);
+    repository
+}
+
+/// Adds the project `shop`, whose `backend` block has these settings.
+fn add_project(repository: &Sandbox, backend_settings: &str) {
+    let backend = format!("terraform {{\n  backend \"local\" {{ {backend_settings} }}\n}}\n");
+    let server = "resource \"terraform_data\" \"server\" {}\n";
+    repository.write("shop/main.tf", backend + server);
+    repository.pravo("init ./... --approve").exits(0);
+}
+
+#[test]
+fn a_root_that_cannot_be_planned_keeps_the_roots_without_stages() {
+    let repository = shared_dns();
+    add_project(&repository, r#"path = "../shop.tfstate""#);
+    assert_eq!(
+        final_statuses(&repository, DESTROY, 1),
+        "shop:failed dns:skipped"
+    );
+
+    let refused = repository.pravo(DESTROY).exits(1);
+    let refused = refused.prints(&["fix the errors in shop and run the same command again."]);
+    assert!(!refused.stdout.contains("zone"), "{}", refused.stdout);
+    assert!(addresses(&repository, "dns").contains("zone"));
+}
+
+#[test]
+fn a_workspace_that_only_terraform_has_counts_as_a_stage() {
+    let repository = shared_dns();
+    add_project(&repository, r#"path = "../shop.tfstate""#);
+    repository.pravo("state create ./...").exits(0);
+    repository.pravo(APPLY).exits(0);
+    repository.write("shop/terraform.tfstate.d/prod/terraform.tfstate", "");
+
+    assert_eq!(final_statuses(&repository, DESTROY, 0), "shop:applied");
+    assert!(addresses(&repository, "dns").contains("zone"));
+}
+
+#[test]
+fn a_state_that_backend_config_chooses_counts_as_a_stage() {
+    let repository = shared_dns();
+    add_project(&repository, "");
+    repository.pravo("state create ./...").exits(0);
+    repository.pravo(APPLY).exits(0);
+    let saved_by_init =
+        r#"{"version": 3, "backend": {"type": "local", "config": {"path": "dev.tfstate"}}}"#;
+    repository.write("shop/.terraform/terraform.tfstate", saved_by_init);
+
+    let destroyed = repository.pravo(DESTROY);
+    destroyed.says(&["dns is left out"]);
+    assert!(addresses(&repository, "dns").contains("zone"));
+}
+
+#[test]
+fn a_variable_for_one_state_does_not_destroy_the_default_stage_of_another_root() {
+    let repository = shop_and_network(STAGES);
+    let mail = r#"environment: *"dev" | "prod" @tag(environment)
+$settings: state: redb: path: "\(environment).state"
+relay: #Data"#;
+    write_cue(&repository, "mail", &[], mail);
+    repository.pravo("init ./... --approve").exits(0);
+
+    let refused = repository.pravo(&format!("{DESTROY} -t environment=prod"));
+    refused
+        .exits(1)
+        .says(&["dev: shop", "chosen by the variable environment: mail"]);
+    assert!(addresses(&repository, "shop").contains("server"));
+}
+
+#[test]
+fn a_destroy_does_not_add_the_selected_workspace_to_a_shared_project() {
+    let repository = projects_with_workspaces();
+    let destroyed = repository.pravo(&format!("{DESTROY} -t workspace=prod"));
+    destroyed.exits(0).says(&[LEFT_OUT]);
+
+    let stages = repository.pravo("-C network stages").exits(0);
+    assert!(!stages.stdout.contains("prod"), "{}", stages.stdout);
+}
+
+#[test]
+fn a_project_that_has_only_other_workspaces_is_left_out() {
+    let repository = projects_with_workspaces();
+    let lab = "$settings: stages: [\"qa\"]\nbench: #Data";
+    write_cue(&repository, "lab", &[], lab);
+    repository
+        .pravo("-C lab init --approve --stage qa")
+        .exits(0);
+
+    let apply = format!("{APPLY} --stage qa");
+    for selected in ["default", "prod"] {
+        repository.write("shop/.terraform/environment", selected);
+        let applied = repository.pravo(&apply).exits(0);
+        applied.says(&["shop is left out, because it has other stages"]);
+    }
+    assert_eq!(
+        final_statuses(&repository, &apply, 0),
+        "lab:unchanged network:unchanged"
+    );
+}

@@ -139,7 +139,11 @@ impl ReviewPrinter {
         let mut outputs = locked(&self.outputs);
         let mut documents = Vec::new();
         for root in &plan.roots {
-            let output = outputs.remove(&root.name).unwrap_or_default();
+            // A destroy can skip a root after planning it, and that plan is not up for review.
+            let output = match root.status {
+                RootStatus::Skipped => Arc::default(),
+                _ => outputs.remove(&root.name).unwrap_or_default(),
+            };
             output.replay(&root.name, &self.terminal);
             documents.push(output.take_document());
         }

@@ -16,6 +16,7 @@ use super::init::initialised_backend;
 use super::syncing::{active, begin};
 use crate::base::blocking::blocking;
 use crate::base::store::{commit_annotated, entry};
+use crate::loader::backend::backend_of;
 use crate::parameters::workspaces::{
     CODE, DEFAULT, DELETE_COMMAND, SELECTION_FILE, WorkspaceSelection, state_of,
 };
@@ -64,6 +65,22 @@ impl Loader {
         let default = self.store(&settings_of(self, DEFAULT)?)?;
         let names = blocking(|| default.workspaces())?;
         Ok(with_default(names.into_iter().collect()))
+    }
+
+    /// Whether pravo or Terraform is known to have a workspace besides `default`.
+    pub(crate) fn has_named_workspaces(&self) -> Result<bool, Error> {
+        let project = self.clone().without_stage();
+        if project.known_workspaces()?.len() > 1 {
+            return Ok(true);
+        }
+        if initialised_backend(&project).is_ok() {
+            return Ok(false);
+        }
+
+        // The backend may have been retired. If the project still needs a backend that cannot be
+        // read, its plan fails.
+        let in_backend = unfollowed_workspaces(&project).unwrap_or_default();
+        Ok(in_backend.len() > 1)
     }
 
     /// Whether a workspace exists. pravo's history decides if it has an unsynced state for the
@@ -188,6 +205,13 @@ pub(super) fn workspace_names(
         names.extend(blocking(|| source.other_workspaces())?);
     }
     Ok(with_default(names))
+}
+
+/// The workspaces in a backend that pravo has not initialised, with the default first.
+fn unfollowed_workspaces(loader: &Loader) -> Result<Vec<String>, Error> {
+    let backend = backend_of(loader, &loader.parse_for_settings()?, &[])?;
+    let default = loader.store(&settings_of(loader, DEFAULT)?)?;
+    workspace_names(loader, &backend, &default)
 }
 
 /// Terraform's own list, if the project is synced. No store is opened, because that would take the

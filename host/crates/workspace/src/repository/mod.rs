@@ -64,8 +64,8 @@ struct RepositoryRoot {
     /// Why the root cannot be loaded, if it cannot.
     problem: Option<Error>,
     has_outputs: bool,
-    /// In a destroy, whether the root has no stages while those of another root cannot be read.
-    may_serve_unknown_stages: bool,
+    /// In a destroy, whether the root's state is known to belong to one stage.
+    is_in_stage: bool,
 }
 
 /// What the roots are needed for.
@@ -249,7 +249,7 @@ impl RepositoryRoot {
             loader,
             problem: None,
             has_outputs: false,
-            may_serve_unknown_stages: false,
+            is_in_stage: false,
         }
     }
 }

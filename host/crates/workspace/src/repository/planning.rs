@@ -149,7 +149,9 @@ impl Repository {
             statuses.insert(index, review.status);
             roots.push(review);
         }
-        if self.task == RepositoryTask::Change && self.interrupt.level() == 0 {
+        if self.task == RepositoryTask::Destroy {
+            self.skip_possibly_shared_roots(&mut roots);
+        } else if self.task == RepositoryTask::Change && self.interrupt.level() == 0 {
             self.hold_back_publishers(&mut roots);
         }
         Ok(RepositoryPlan {
@@ -180,8 +182,12 @@ impl Repository {
         root: &RepositoryRoot,
         request: &PlanRequest<'_>,
     ) -> TurnOutcome<RootReview> {
-        if self.may_have_unknown_dependents(root) {
-            return TurnOutcome::Stopped(self.skipped_for_unreadable_roots(index));
+        let possible_dependents = self.possible_dependents(root);
+        if !possible_dependents.is_empty() {
+            return TurnOutcome::Stopped(RootReview {
+                waits_for: possible_dependents,
+                ..self.new_review(index)
+            });
         }
 
         let planned = wait_for(self.open_and_plan(index, root, request));
@@ -203,11 +209,6 @@ impl Repository {
             }
         };
         review.set_plan(&plan);
-
-        // Other stages may need this root's objects. Only the plan can tell whether it has any.
-        if root.may_serve_unknown_stages && review.status != RootStatus::Unchanged {
-            return TurnOutcome::Stopped(self.skipped_for_unreadable_roots(index));
-        }
         request.observer.planned(&review, Ok(&plan));
 
         match outputs {
@@ -240,26 +241,17 @@ impl Repository {
         Ok((workspace, plan))
     }
 
-    /// In a destroy, whether the errors of another root hide if it reads the outputs of `root`.
-    fn may_have_unknown_dependents(&self, root: &RepositoryRoot) -> bool {
-        self.task == RepositoryTask::Destroy
-            && root.has_outputs
-            && root.problem.is_none()
-            && self.roots.iter().any(|other| other.problem.is_some())
-    }
-
-    /// The review of a root that is not destroyed because other roots cannot be read.
-    fn skipped_for_unreadable_roots(&self, index: usize) -> RootReview {
-        let unreadable = self.roots.iter().filter(|root| root.problem.is_some());
-        RootReview {
-            status: RootStatus::Skipped,
-            waits_for: unreadable.map(|root| root.name.clone()).collect(),
-            ..self.new_review(index)
+    /// In a destroy, the roots whose errors hide whether they read the outputs of `root`.
+    fn possible_dependents(&self, root: &RepositoryRoot) -> Vec<String> {
+        if self.task != RepositoryTask::Destroy || !root.has_outputs || root.problem.is_some() {
+            return Vec::new();
         }
+        let unreadable = self.roots.iter().filter(|other| other.problem.is_some());
+        unreadable.map(|other| other.name.clone()).collect()
     }
 
     /// A review that says only what the root reads.
-    fn new_review(&self, index: usize) -> RootReview {
+    pub(super) fn new_review(&self, index: usize) -> RootReview {
         let publishers = self.links.publishers_of(index);
         let mut known_after_apply = BTreeMap::new();
         for (publisher, name) in publishers.iter().zip(self.names(publishers.clone())) {

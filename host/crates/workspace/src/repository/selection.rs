@@ -5,12 +5,14 @@ use std::collections::BTreeSet;
 
 use pravo_diag::{Diagnostic, codes};
 use pravo_specification::load::{Stages, TagUsage};
+use pravo_terraform::tree::is_project;
 
 use super::discovery::{FoundRoots, parse_leniently};
 use super::schedule::in_parallel;
 use super::{RepositoryRoot, RepositoryTask, shared_roots};
 use crate::base::values::some_of;
 use crate::loader::shared_tags::takes;
+use crate::parameters::workspaces::DEFAULT;
 use crate::root::UnlinkedRoot;
 use crate::root::policies::tag_usage_with_policies;
 use crate::{Error, Loader, VariableOption};
@@ -112,11 +114,23 @@ pub(super) fn share_of(loader: &Loader) -> Result<Share, Error> {
         share.stage = StageMatch::HasOnlyOthers;
     } else if share.loader.has_stage(&stage)? {
         share.stage = StageMatch::HasIt;
+    } else if uses_workspaces(&share.loader)? {
+        share.stage = StageMatch::HasOnlyOthers;
     }
     if share.stage != StageMatch::HasNone {
         share.loader.parameters.stage = loader.parameters.stage.clone();
     }
     Ok(share)
+}
+
+/// Whether a root is a Terraform project that has or selects a workspace besides `default`. Without
+/// the command's stage, such a root would run in one of its own stages.
+fn uses_workspaces(loader: &Loader) -> Result<bool, Error> {
+    // A pull request may not look at the states of other workspaces.
+    if !is_project(loader.directory()) || !loader.trust().is_reviewed() {
+        return Ok(false);
+    }
+    Ok(loader.current_workspace()? != DEFAULT || loader.has_named_workspaces()?)
 }
 
 /// Narrows the variables of a loader to those that its root, or a policy of that root, has.
