@@ -1,6 +1,6 @@
 //! The destroy of one stage keeps what other stages need, however that stage was chosen.
 
-use pravo_tests::support::sandbox::Sandbox;
+use pravo_tests::support::sandbox::{Ran, Sandbox};
 
 use super::{APPLY, NETWORK, SHOP, addresses, final_statuses, remote_state, write_cue};
 
@@ -250,4 +250,34 @@ fn a_project_that_has_only_other_workspaces_is_left_out() {
         final_statuses(&repository, &apply, 0),
         "lab:unchanged network:unchanged"
     );
+}
+
+#[test]
+fn an_empty_workspace_does_not_take_a_shared_project_out_of_the_stages() {
+    let repository = projects_with_workspaces();
+    let empty = r#"{"version": 4, "serial": 1, "lineage": "a3f1", "outputs": {}, "resources": []}"#;
+    repository.write("network/terraform.tfstate.d/dev/terraform.tfstate", empty);
+
+    assert_eq!(
+        final_statuses(&repository, "plan ./... --stage prod", 0),
+        "network:unchanged shop:unchanged"
+    );
+}
+
+#[test]
+fn an_apply_that_lacks_its_stage_changes_no_root() {
+    let repository = Sandbox::new();
+    write_cue(&repository, "dns", &[], "zone: #Data");
+    let shop = "$settings: stages: [\"dev\", \"prod\"]\nserver: #Data";
+    write_cue(&repository, "shop", &[], shop);
+    repository.pravo("init ./... --approve").exits(0);
+
+    let refused = repository.pravo(APPLY).exits(1);
+    refused.says(&["shop: no stage is chosen"]);
+
+    let mut with_empty_stage = repository.command(APPLY);
+    let output = with_empty_stage.env("PRAVO_STAGE", "").output();
+    let refused = Ran::from(output.expect("pravo starts")).exits(1);
+    refused.says(&["shop: PRAVO_STAGE is set but empty"]);
+    assert_eq!(addresses(&repository, "dns"), "");
 }

@@ -22,6 +22,7 @@ use crate::parameters::workspaces::{
 };
 use crate::state_check::unimported;
 use crate::sync::{SyncIntent, SyncSetting, Syncer, is_requested, last_command};
+use crate::tfstate::Tfstate;
 use crate::tfstate::backend::owner::OwnerFile;
 use crate::tfstate::backend::{Backend, BackendKind};
 use crate::{Error, Loader};
@@ -67,20 +68,34 @@ impl Loader {
         Ok(with_default(names.into_iter().collect()))
     }
 
-    /// Whether pravo or Terraform is known to have a workspace besides `default`.
-    pub(crate) fn has_named_workspaces(&self) -> Result<bool, Error> {
+    /// The workspaces besides `default` that pravo or Terraform is known to have.
+    pub(crate) fn named_workspaces(&self) -> Result<Vec<String>, Error> {
         let project = self.clone().without_stage();
-        if project.known_workspaces()?.len() > 1 {
-            return Ok(true);
-        }
-        if initialised_backend(&project).is_ok() {
-            return Ok(false);
-        }
+        let mut names = project.known_workspaces()?;
 
         // The backend may have been retired. If the project still needs a backend that cannot be
         // read, its plan fails.
-        let in_backend = unfollowed_workspaces(&project).unwrap_or_default();
-        Ok(in_backend.len() > 1)
+        if initialised_backend(&project).is_err()
+            && let Ok(with_terraforms) = unfollowed_workspaces(&project)
+        {
+            names = with_terraforms;
+        }
+        names.retain(|name| name != DEFAULT);
+        Ok(names)
+    }
+
+    /// Whether Terraform's state of a workspace, or else pravo's, records anything.
+    pub(crate) fn workspace_has_records(&self, name: &str) -> Result<bool, Error> {
+        // Terraform's state comes first, because opening pravo's leaves a copy in the checkout.
+        let backend = backend_of(self, &self.parse_for_settings()?, &[])?;
+        if backend.is_supported() {
+            let source = self.open_backend(&backend, name).map_err(Error::of)?;
+            if blocking(|| source.find())?.is_some_and(|text| !Tfstate::is_empty(&text)) {
+                return Ok(true);
+            }
+        }
+        let view = self.store(&settings_of(self, name)?)?.view()?;
+        Ok(!view.heads()?.is_empty())
     }
 
     /// Whether a workspace exists. pravo's history decides if it has an unsynced state for the

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use super::holding::OutputEffect;
 use super::links::OutputSource;
 use super::schedule::{TurnOutcome, wait_for};
+use super::selection::require_chosen_stage;
 use super::{PlanObserver, Repository, RepositoryRoot, RepositoryTask};
 use crate::loader::publishers::RootOutputs;
 use crate::run::plan::PlanUse;
@@ -123,13 +124,18 @@ impl Repository {
     /// Plans every root whose publishers can be planned.
     ///
     /// # Errors
-    /// If the roots turn out to read each other in a cycle. The errors of a root go to `observer`.
+    /// If the roots turn out to read each other in a cycle, or if the plan is for an apply that
+    /// lacks a stage. The other errors of a root go to `observer`.
     pub fn plan(
         &self,
         options: &PlanOptions,
         keeping: PlanKeeping,
         observer: &dyn PlanObserver,
     ) -> Result<RepositoryPlan, Error> {
+        if keeping == PlanKeeping::Apply {
+            require_chosen_stage(&self.roots)?;
+        }
+
         self.begin_phase();
         let request = PlanRequest {
             options,

@@ -15,6 +15,7 @@ use crate::loader::shared_tags::takes;
 use crate::parameters::workspaces::DEFAULT;
 use crate::root::UnlinkedRoot;
 use crate::root::policies::tag_usage_with_policies;
+use crate::root::stages::require_selection;
 use crate::{Error, Loader, VariableOption};
 
 /// A root's share of the command's variables.
@@ -123,14 +124,46 @@ pub(super) fn share_of(loader: &Loader) -> Result<Share, Error> {
     Ok(share)
 }
 
-/// Whether a root is a Terraform project that has or selects a workspace besides `default`. Without
+/// Whether a root is a Terraform project that uses or selects a workspace besides `default`. Without
 /// the command's stage, such a root would run in one of its own stages.
 fn uses_workspaces(loader: &Loader) -> Result<bool, Error> {
     // A pull request may not look at the states of other workspaces.
     if !is_project(loader.directory()) || !loader.trust().is_reviewed() {
         return Ok(false);
     }
-    Ok(loader.current_workspace()? != DEFAULT || loader.has_named_workspaces()?)
+    if loader.current_workspace()? != DEFAULT {
+        return Ok(true);
+    }
+    let named = loader.named_workspaces()?;
+    if named.is_empty() {
+        return Ok(false);
+    }
+
+    // A single `terraform plan` with the wrong `TF_WORKSPACE` leaves an empty workspace behind. That
+    // must not take a shared root, whose objects are all in `default`, out of every stage.
+    let has_records = |name: &str| loader.workspace_has_records(name).unwrap_or(true);
+    Ok(!has_records(DEFAULT) || named.iter().any(|name| has_records(name)))
+}
+
+/// Fails if a root lists stages, and the command chooses none of them. The operator has then
+/// forgotten the stage, so the projects with workspaces would be applied in `default`.
+pub(super) fn require_chosen_stage(roots: &[RepositoryRoot]) -> Result<(), Error> {
+    let is_unknown = |one: &Diagnostic| one.code == codes::STAGE_UNKNOWN;
+    for root in roots {
+        let chosen = match root.loader.read_stages() {
+            Ok(Some(stages)) => require_selection(&stages),
+            Err(error) if error.diagnostics.iter().any(is_unknown) => Err(error),
+            // The root reports any other error in its turn.
+            Ok(None) | Err(_) => Ok(()),
+        };
+        if let Err(mut error) = chosen {
+            for diagnostic in &mut error.diagnostics {
+                diagnostic.summary = format!("{}: {}", root.name, diagnostic.summary);
+            }
+            return Err(error);
+        }
+    }
+    Ok(())
 }
 
 /// Narrows the variables of a loader to those that its root, or a policy of that root, has.

@@ -139,7 +139,7 @@ fn destroyed_state(loader: &Loader) -> Result<DestroyedState, Error> {
             return Ok(DestroyedState::OfMissingWorkspace);
         }
         // The workspace `default` is a stage like any other, unless it is the project's only one.
-        if workspace != DEFAULT || loader.has_named_workspaces()? {
+        if workspace != DEFAULT || !loader.named_workspaces()?.is_empty() {
             return Ok(DestroyedState::OfStage(workspace));
         }
     }

@@ -11,7 +11,7 @@ pub(crate) mod published;
 pub(crate) mod remote_state;
 pub(crate) mod roots;
 pub(crate) mod settings;
-mod stages;
+pub(crate) mod stages;
 #[doc(hidden)]
 pub mod state;
 

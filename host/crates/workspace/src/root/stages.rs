@@ -84,7 +84,7 @@ fn has_stage_tag(root: &Root, name: &str) -> bool {
     root.tags().values.contains(&tag)
 }
 
-fn require_selection(stages: &Stages) -> Result<(), Error> {
+pub(crate) fn require_selection(stages: &Stages) -> Result<(), Error> {
     if stages.selected().is_some() {
         return Ok(());
     }
