@@ -317,3 +317,38 @@ fn init_shows_why_a_module_has_failed() {
         .exits(1)
         .says(&["403"]);
 }
+
+/// pravo has applied `dns` and `shop`. Terraform may still have workspaces of `shop` in a bucket.
+fn two_applied_projects(
+    policy: impl Fn(&Request) -> Option<Answer> + Send + Sync + 'static,
+) -> Team {
+    let team = Team::new("", policy);
+    std::fs::remove_file(team.sandbox.path().join("main.cue")).expect("the file exists");
+    team.write("dns/main.tf", CODE);
+    team.write("shop/main.tf", CODE);
+    team.run("init ./... --approve", KEYS).exits(0);
+    team.run("apply ./... --auto-approve", KEYS).exits(0);
+
+    let backend = format!("terraform {{\nbackend \"s3\" {{\n{}\n}}\n}}", settings(""));
+    team.write("shop/backend.tf", &backend);
+    team
+}
+
+#[test]
+fn a_destroy_keeps_a_shared_root_if_the_workspaces_of_a_project_cannot_be_listed() {
+    let team = two_applied_projects(|_| Some(denied()));
+    let refused = team.run("destroy ./... --auto-approve", KEYS).exits(1);
+    refused.says(&["AccessDenied", "pravo -C DIR destroy"]);
+
+    // The advice has to work while the bucket still refuses.
+    team.run("-C shop destroy --auto-approve", KEYS).exits(0);
+    let kept = team.run("-C dns state list", KEYS).exits(0);
+    kept.prints(&["terraform_data.b"]);
+}
+
+#[test]
+fn a_role_that_is_limited_to_one_folder_can_destroy_several_roots() {
+    let team = two_applied_projects(|request| (!request.path.ends_with(KEY)).then(denied));
+    let destroyed = team.run("destroy ./... --auto-approve", KEYS).exits(0);
+    destroyed.prints(&["Roots: 2 applied"]);
+}

@@ -21,7 +21,7 @@ use crate::parameters::workspaces::{
     CODE, DEFAULT, DELETE_COMMAND, SELECTION_FILE, WorkspaceSelection, state_of,
 };
 use crate::state_check::unimported;
-use crate::sync::{SyncIntent, SyncSetting, Syncer, is_requested, last_command};
+use crate::sync::{SyncIntent, Syncer, is_requested, last_command_unless_synced};
 use crate::tfstate::Tfstate;
 use crate::tfstate::backend::owner::OwnerFile;
 use crate::tfstate::backend::{Backend, BackendKind};
@@ -69,16 +69,20 @@ impl Loader {
     }
 
     /// The workspaces besides `default` that pravo or Terraform is known to have.
+    ///
+    /// # Errors
+    /// If pravo has no such workspace, and Terraform's backend cannot be asked for its own.
     pub(crate) fn named_workspaces(&self) -> Result<Vec<String>, Error> {
         let project = self.clone().without_stage();
         let mut names = project.known_workspaces()?;
 
-        // The backend may have been retired. If the project still needs a backend that cannot be
-        // read, its plan fails.
-        if initialised_backend(&project).is_err()
-            && let Ok(with_terraforms) = unfollowed_workspaces(&project)
-        {
-            names = with_terraforms;
+        if initialised_backend(&project).is_err() {
+            match unfollowed_workspaces(&project) {
+                Ok(with_terraforms) => names = with_terraforms,
+                // pravo's own workspaces already show that the project has stages.
+                Err(_) if names.iter().any(|name| name != DEFAULT) => {}
+                Err(error) => return Err(error),
+            }
         }
         names.retain(|name| name != DEFAULT);
         Ok(names)
@@ -107,9 +111,8 @@ impl Loader {
         }
         let state = self.store(&settings_of(self, name)?)?;
         let view = state.view()?;
-        let is_synced = SyncSetting::read(&*view)?.is_some();
-        match last_command(&*view)? {
-            Some(last) if !is_synced => Ok(last.command != DELETE_COMMAND
+        match last_command_unless_synced(&*view)? {
+            Some(last) => Ok(last.command != DELETE_COMMAND
                 || unimported(self, &backend, name, &state)?.is_some()),
             _ if !backend.is_supported() => Ok(false),
             _ => {
@@ -226,7 +229,15 @@ pub(super) fn workspace_names(
 fn unfollowed_workspaces(loader: &Loader) -> Result<Vec<String>, Error> {
     let backend = backend_of(loader, &loader.parse_for_settings()?, &[])?;
     let default = loader.store(&settings_of(loader, DEFAULT)?)?;
-    workspace_names(loader, &backend, &default)
+    let names = workspace_names(loader, &backend, &default)?;
+
+    // As in Terraform, a refusal to list an S3 bucket counts as an empty list, for the sake of roles
+    // that are limited to one folder. A login that cannot read the default state is no such role.
+    if names == [DEFAULT] && backend.is_supported() {
+        let source = loader.open_backend(&backend, DEFAULT).map_err(Error::of)?;
+        blocking(|| source.find())?;
+    }
+    Ok(names)
 }
 
 /// Terraform's own list, if the project is synced. No store is opened, because that would take the

@@ -141,8 +141,14 @@ fn uses_workspaces(loader: &Loader) -> Result<bool, Error> {
 
     // A single `terraform plan` with the wrong `TF_WORKSPACE` leaves an empty workspace behind. That
     // must not take a shared root, whose objects are all in `default`, out of every stage.
-    let has_records = |name: &str| loader.workspace_has_records(name).unwrap_or(true);
-    Ok(!has_records(DEFAULT) || named.iter().any(|name| has_records(name)))
+    for name in &named {
+        // The login for one stage is often not allowed to read another, so a workspace counts as a
+        // stage unless it is known to be empty.
+        if loader.workspace_has_records(name).unwrap_or(true) {
+            return Ok(true);
+        }
+    }
+    Ok(!loader.workspace_has_records(DEFAULT)?)
 }
 
 /// Fails if a root lists stages, and the command chooses none of them. The operator has then

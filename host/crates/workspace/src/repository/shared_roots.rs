@@ -133,14 +133,22 @@ fn destroyed_state(loader: &Loader) -> Result<DestroyedState, Error> {
         });
     }
 
+    let mut listing_error = None;
     if root.project().is_some() {
         let workspace = loader.current_workspace()?;
         if workspace != DEFAULT && !loader.has_stage(&workspace)? {
             return Ok(DestroyedState::OfMissingWorkspace);
         }
-        // The workspace `default` is a stage like any other, unless it is the project's only one.
-        if workspace != DEFAULT || !loader.named_workspaces()?.is_empty() {
+        if workspace != DEFAULT {
             return Ok(DestroyedState::OfStage(workspace));
+        }
+
+        // The workspace `default` is a stage like any other, unless it is the project's only one.
+        match loader.named_workspaces() {
+            Ok(names) if names.is_empty() => {}
+            Ok(_) => return Ok(DestroyedState::OfStage(workspace)),
+            // The error matters only if nothing else shows that the root has several states.
+            Err(error) => listing_error = Some(error),
         }
     }
 
@@ -156,10 +164,24 @@ fn destroyed_state(loader: &Loader) -> Result<DestroyedState, Error> {
     }
 
     if !state_tags.is_empty() || is_chosen_by_backend_config(loader, &root)? {
-        Ok(DestroyedState::ChosenImplicitly)
-    } else {
-        Ok(DestroyedState::Only)
+        return Ok(DestroyedState::ChosenImplicitly);
     }
+    match listing_error {
+        Some(cause) => Err(unknown_workspaces(cause)),
+        None => Ok(DestroyedState::Only),
+    }
+}
+
+/// Explains why a destroy needs the list of workspaces that `cause` has kept pravo from reading.
+fn unknown_workspaces(mut cause: Error) -> Error {
+    let summary = "cannot tell whether this project has other workspaces";
+    let error = Diagnostic::error("stage.conflict", summary)
+        .with_detail("Other workspaces may still need the roots that have no stages.")
+        .with_help(
+            "restore the access to the backend, or destroy only this root with pravo -C DIR destroy",
+        );
+    cause.diagnostics.insert(0, error);
+    cause
 }
 
 /// Whether `-backend-config`, rather than the `backend` block alone, says where the state is.

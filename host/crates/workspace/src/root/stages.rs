@@ -10,7 +10,7 @@ use pravo_terraform::tree::is_project;
 use crate::base::blocking::blocking;
 use crate::loader::backend::backend_of;
 use crate::parameters::workspaces::{self, DEFAULT, DELETE_COMMAND};
-use crate::sync::{SyncSetting, last_command};
+use crate::sync::last_command_unless_synced;
 use crate::{Error, Loader};
 
 impl Loader {
@@ -149,9 +149,7 @@ fn require_workspace(
 /// Whether pravo or Terraform may have a state for the root's workspace.
 fn workspace_exists(loader: &Loader, root: &Root, state: &StateSettings) -> Result<bool, Error> {
     let view = loader.store(state)?.without_warnings().view()?;
-    // Terraform can delete a synced workspace, so only the backend knows whether that exists.
-    let is_synced = SyncSetting::read(&*view)?.is_some();
-    if !is_synced && last_command(&*view)?.is_some_and(|last| last.command != DELETE_COMMAND) {
+    if last_command_unless_synced(&*view)?.is_some_and(|last| last.command != DELETE_COMMAND) {
         return Ok(true);
     }
 

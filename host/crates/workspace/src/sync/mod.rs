@@ -72,6 +72,17 @@ pub(crate) fn last_command(view: &dyn StateView) -> Result<Option<TransactionRec
     })
 }
 
+/// Like [`last_command`], but `None` for a synced store. Terraform can delete a synced workspace,
+/// so that store's history does not tell whether the workspace still exists.
+pub(crate) fn last_command_unless_synced(
+    view: &dyn StateView,
+) -> Result<Option<TransactionRecord>, Error> {
+    if SyncSetting::read(view)?.is_some() {
+        return Ok(None);
+    }
+    Ok(last_command(view)?)
+}
+
 /// Whether a store is synced, and all of its records have been written to Terraform's state.
 pub(crate) fn is_cache(view: &dyn StateView) -> Result<bool, Error> {
     SyncSetting::read(view)?.map_or(Ok(false), |setting| Ok(!setting.has_unwritten(view)?))
