@@ -1,6 +1,7 @@
 //! Terraform's `s3` backend with a company's roles, policies and outages.
 
-use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use serde_json::json;
@@ -349,6 +350,35 @@ fn a_destroy_keeps_a_shared_root_if_the_workspaces_of_a_project_cannot_be_listed
 #[test]
 fn a_role_that_is_limited_to_one_folder_can_destroy_several_roots() {
     let team = two_applied_projects(|request| (!request.path.ends_with(KEY)).then(denied));
+    let destroyed = team.run("destroy ./... --auto-approve", KEYS).exits(0);
+    destroyed.prints(&["Roots: 2 applied"]);
+}
+
+#[test]
+fn several_roots_work_again_once_the_block_of_a_deleted_backend_is_removed() {
+    let is_deleted = Arc::new(AtomicBool::new(false));
+    let bucket_is_deleted = Arc::clone(&is_deleted);
+    let team = project("", move |_| {
+        let refusal = Answer::refusal(404, "NoSuchBucket", "");
+        bucket_is_deleted.load(Ordering::SeqCst).then_some(refusal)
+    });
+
+    // Migrate the project as `shop`, next to a shared root.
+    let directory = team.sandbox.path();
+    team.write("dns/main.tf", CODE);
+    std::fs::create_dir(directory.join("shop")).expect("the directory is new");
+    std::fs::rename(directory.join("main.tf"), directory.join("shop/main.tf"))
+        .expect("the file exists");
+    team.run("init ./... --approve", KEYS).exits(0);
+    team.run("-C shop state import-tfstate", KEYS).exits(0);
+    team.run("apply ./... --auto-approve", KEYS).exits(0);
+    team.run("-C shop state retire-tfstate", KEYS).exits(0);
+
+    is_deleted.store(true, Ordering::SeqCst);
+    let refused = team.run("destroy ./... --auto-approve", KEYS).exits(1);
+    refused.says(&["NoSuchBucket", "remove the backend block"]);
+
+    team.write("shop/main.tf", CODE);
     let destroyed = team.run("destroy ./... --auto-approve", KEYS).exits(0);
     destroyed.prints(&["Roots: 2 applied"]);
 }

@@ -173,12 +173,17 @@ fn destroyed_state(loader: &Loader) -> Result<DestroyedState, Error> {
 }
 
 /// Explains why a destroy needs the list of workspaces that `cause` has kept pravo from reading.
+///
+/// A retired state is no exception, because each workspace is retired separately. Nor is a missing
+/// bucket, which can also result from a wrong endpoint.
 fn unknown_workspaces(mut cause: Error) -> Error {
     let summary = "cannot tell whether this project has other workspaces";
     let error = Diagnostic::error("stage.conflict", summary)
         .with_detail("Other workspaces may still need the roots that have no stages.")
         .with_help(
-            "restore the access to the backend, or destroy only this root with pravo -C DIR destroy",
+            "restore the access to the backend, or destroy only this root with pravo -C DIR destroy\n\
+             if you have retired Terraform's state in every workspace and deleted the backend, \
+             remove the backend block too",
         );
     cause.diagnostics.insert(0, error);
     cause
