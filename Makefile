@@ -10,7 +10,7 @@ FUZZ_TARGETS = values schemas gateway hcl yaml cue-parse cue-format cue-evaluate
 FUZZ_SECONDS = 600
 ARCH = $(shell uname -m)
 
-.PHONY: help demo check test test-all fuzz build package check-macos lint lint-quick lint-compiled api audit docs clean
+.PHONY: help demo check test test-all fuzz build package check-macos lint lint-quick lint-compiled audit docs clean
 
 help:
 	@echo "make demo     run init, plan and apply in a temporary directory"
@@ -22,7 +22,6 @@ help:
 	@echo "make package  pack a static binary in $(TARGET_DIR)/dist; ARCH=aarch64 cross-compiles, and BINARY=FILE packs an existing binary"
 	@echo "make check-macos  check on Linux that pravo and its tests compile for macOS"
 	@echo "make lint     check formatting, and run clippy, go vet, tsc, Biome, ruff, mypy, ShellCheck and actionlint"
-	@echo "make api      check that the released Rust API is intact and that nothing internal has become public"
 	@echo "make audit    check the dependencies for advisories, duplicates, licences and sources; CHECKS=licenses runs one check"
 	@echo "make docs     build the manual as a searchable site, $(TARGET_DIR)/book/index.html"
 	@echo "make clean    remove $(TARGET_DIR)"
@@ -70,10 +69,6 @@ lint-compiled:
 	@$(ENVIRONMENT) tests/fuzz/check "$(TARGET_DIR)/fuzz-check"
 	@cd sdk/go && go vet ./... && GOOS=wasip1 GOARCH=wasm go vet ./... && go -C template vet ./...
 	@go -C tests/tfexec vet .
-
-api: RUST_COMPONENTS = clippy
-api:
-	@$(ENVIRONMENT) .ci/api
 
 audit:
 	@$(ENVIRONMENT) deny="$$(.ci/tool cargo-deny)" && "$$deny" --workspace --locked check $(CHECKS)

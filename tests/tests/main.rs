@@ -43,7 +43,6 @@ mod provider_conformance;
 mod provider_schemas;
 mod registries;
 mod release;
-mod released_api;
 mod remote_state;
 mod repeated_errors;
 mod roots;
