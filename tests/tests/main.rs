@@ -16,6 +16,7 @@ mod costs;
 mod crate_edges;
 mod cue_conformance;
 mod cue_versions;
+mod drift;
 mod earlier_release;
 mod editor;
 mod empty_declarations;

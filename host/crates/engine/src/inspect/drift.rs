@@ -14,6 +14,7 @@ use pravo_model::state::{Change, StateView, StateWriter, Timestamp, TransactionR
 use pravo_model::{Address, Value};
 use tokio::task::JoinSet;
 
+use super::data_effects::DataEffects;
 use crate::bodies::Body;
 use crate::diagnostics::Failed;
 use crate::engine::Engine;
@@ -179,6 +180,7 @@ async fn compare_all(
     };
     let ProviderSurveyResult {
         found: (current, bodies),
+        inputs: provider_inputs,
         warnings,
         ..
     } = configuring.run(&mut specification, collect).await?;
@@ -230,6 +232,12 @@ async fn compare_all(
             }
             compared = reads.join_next() => compared,
         };
+
+        if let Some(Ok(read)) = &compared
+            && let (Some(config), Ok((_, current))) = (&read.job.config, &read.objects)
+        {
+            services.cache_result(read.job.subject.address(), config, &current.value);
+        }
 
         match compared {
             None => break,
@@ -295,6 +303,19 @@ async fn compare_all(
                 .push(LocationMismatch::not_found().about(&record.address));
         }
     }
+
+    let effects = DataEffects {
+        front_end: request.engine.front_end,
+        state: request.state,
+        services,
+        provider_inputs: &provider_inputs,
+    };
+    let changed_data = report.drift.iter().filter(|drift| drift.kind == Kind::Data);
+    let changed_data = changed_data.map(|drift| drift.address.clone()).collect();
+    let harmless = effects.without_effect(&changed_data).await;
+    report
+        .drift
+        .retain(|drift| !harmless.contains(&drift.address));
 
     let exposed = stored::exposed(pool.providers(), request.state)?;
     report.warnings.extend(stored::exposure_warning(&exposed));

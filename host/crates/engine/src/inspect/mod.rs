@@ -11,10 +11,12 @@
 //! | Which objects would a plan leave? | `objects` |
 //! | Does a tag supply nothing but credentials? | `outline` |
 //! | How do the objects differ from their records? | `drift` |
+//! | Does the new result of a data source change anything? | `data_effects` |
 //! | Which objects of a type exist? | `query` |
 //! | Which configuration describes an object that is imported? | `generate` |
 
 pub(crate) mod context;
+mod data_effects;
 pub(crate) mod drift;
 mod earlier;
 pub(crate) mod evaluate;

@@ -60,6 +60,14 @@ impl RunServices {
             .remove(address);
     }
 
+    /// Remembers the `result` that a data source has given for `config`.
+    pub(crate) fn cache_result(&self, address: &Address, config: &Value, result: &Value) {
+        self.results
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .insert(address.clone(), (config.clone(), result.clone()));
+    }
+
     /// Reads a data source, unless this run has already read it with the same configuration.
     pub(crate) async fn read_data(
         &self,
@@ -68,8 +76,10 @@ impl RunServices {
         config: &Value,
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Result<Value, Failed> {
-        let results = || self.results.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, value)) = results()
+        if let Some((_, value)) = self
+            .results
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
             .get(subject.address())
             .filter(|(earlier, _)| earlier == config)
         {
@@ -89,7 +99,7 @@ impl RunServices {
         } else {
             calls.read_data(config).await?
         };
-        results().insert(subject.address().clone(), (config.clone(), value.clone()));
+        self.cache_result(subject.address(), config, &value);
         Ok(value)
     }
 }
