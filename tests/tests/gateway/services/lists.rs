@@ -399,8 +399,8 @@ fn the_steps_that_a_replacement_waits_for_are_checked() {
         &proposal.replace("requests: [", "requests: [\"DELETE /v1/shop/web\","),
     );
     root.write("main.tf", mount("web", "spare"));
-    root.pravo("plan")
-        .exits(0)
+    root.pravo(APPLY)
+        .exits(1)
         .says(&["may refuse the update of vault_mount.web"]);
     assert!(!vault.read("shop/web").is_null());
 }

@@ -37,12 +37,12 @@ impl ReplacementStep {
     }
 }
 
-/// Fails if a list would stop a replacement after its old object has been destroyed. Returns
-/// warnings for the steps that cannot be checked.
+/// Fails if a list would stop a replacement after its old object has been destroyed, or if the list
+/// has never been tried on such a step. Returns warnings for the steps whose forecast is uncertain.
 ///
 /// A list is the `requests` of a host in `$allow`, which limits what a provider instance may send.
 /// Whether it allows a step is forecast from the requests that the state has recorded for such
-/// changes. Only a certain refusal is an error, and the error then includes the warnings.
+/// changes. An error includes the warnings.
 pub(super) fn check_replacements(
     workspace: &Workspace,
     plan: &Plan,
@@ -129,8 +129,8 @@ pub(super) fn check_replacements(
                         advice(&rules)
                     )),
             ),
-            Forecast::NoRecord => warnings.push(
-                Diagnostic::warning(CODE, summary("may"))
+            Forecast::NoRecord => errors.push(
+                Diagnostic::error(CODE, summary("may"))
                     .with_detail(
                         "The state has no record of the requests for such a change to this type.",
                     )
