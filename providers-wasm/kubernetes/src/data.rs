@@ -151,6 +151,7 @@ impl DataSource for Cluster {
             plural: "namespaces".to_owned(),
             namespaced: false,
             has_status: true,
+            has_scale: false,
         };
         let live = match api.get(&api.target(namespaces, None, "kube-system")) {
             Err(error) if error.code() == Some(403) => None,

@@ -59,6 +59,10 @@ fn served(api_version: &str, outcome: http::Result<Response>) -> Result<ServedKi
         .iter()
         .filter_map(|resource| resource.kind.plural.strip_suffix("/status"))
         .collect();
+    let with_scale: BTreeSet<_> = resources
+        .iter()
+        .filter_map(|resource| resource.kind.plural.strip_suffix("/scale"))
+        .collect();
 
     let mut served = ServedKinds::default();
     for Resource { kind, verbs } in resources
@@ -68,6 +72,7 @@ fn served(api_version: &str, outcome: http::Result<Response>) -> Result<ServedKi
         let kind = Kind {
             api_version: api_version.to_owned(),
             has_status: with_status.contains(kind.plural.as_str()),
+            has_scale: with_scale.contains(kind.plural.as_str()),
             ..kind.clone()
         };
         if ["list", "delete"]

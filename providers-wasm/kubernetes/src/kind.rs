@@ -20,6 +20,9 @@ pub struct Kind {
     /// Whether `status` is a subresource, which an apply does not write.
     #[serde(skip)]
     pub has_status: bool,
+    /// Whether `scale` is a subresource, through which an autoscaler sets the number of replicas.
+    #[serde(skip)]
+    pub has_scale: bool,
 }
 
 /// The built-in groups under `k8s.io`. Other groups there, such as the Gateway API's, come from

@@ -12,6 +12,7 @@
 //! | What does an import record? | `object::import`, `fields::installed` |
 //! | How are fields taken from kubectl, Helm or others? | `object::takeover`, `object::update` |
 //! | What happens to a removed field, or to a default that is no longer valid? | `object::leftovers`, `object::stale` |
+//! | What happens to the replicas if a manifest leaves them out? | `object::replicas`, `object::scaling` |
 //! | What has drifted? | `drift`, `fields::placeholders`, `fields::added` |
 //! | How does a dry run become a plan? | `object::plan`, `object::plan_update`, `forecast` |
 //! | What is checked without a dry run, as under a read-only role? | `object::local_checks` |

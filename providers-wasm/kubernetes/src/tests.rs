@@ -42,6 +42,7 @@ fn kind() -> Kind {
         plural: "configmaps".into(),
         namespaced: true,
         has_status: false,
+        has_scale: false,
     }
 }
 

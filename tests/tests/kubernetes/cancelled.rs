@@ -278,7 +278,7 @@ fn a_job_without_a_trace_is_left_to_the_user() {
     let ways_out = [
         "did not see whether it succeeded",
         "--replace",
-        "remove wait",
+        "set wait: {}",
     ];
     run(project, APPLY, 1, &ways_out);
     assert_eq!(release.released_version(), "");

@@ -198,14 +198,23 @@ fn forgotten_objects() {
     run(&project, APPLY, 0, &[]);
     let printed = run(
         &project,
-        &format!("{PLAN_DESTROY} --json"),
-        0,
+        DESTROY,
+        1,
         &[
-            "deletes PersistentVolumeClaim/cellar/wine",
-            "deletes ConfigMap/cellar/kept",
+            "Error: Deleting Namespace/cellar would also delete PersistentVolumeClaim/cellar/wine",
+            "Error: Deleting Namespace/cellar would also delete ConfigMap/cellar/kept",
+            "kubectl delete ConfigMap kept --namespace cellar",
         ],
     );
-    lacks(&printed, &["deletes ConfigMap/cellar/managed"]);
+    lacks(&printed, &["delete ConfigMap/cellar/managed"]);
+
+    // Both ways out work: keeping the Namespace, and deleting its contents by hand.
+    declare(&project, &format!("{managed}, space: keep: true"));
+    run(&project, PLAN_DESTROY, 0, &["1 to destroy"]);
+    declare(&project, &managed);
+    cluster.kubectl("delete ConfigMap kept --namespace cellar");
+    cluster.kubectl("delete PersistentVolumeClaim wine --namespace cellar --wait=false");
+    run(&project, PLAN_DESTROY, 0, &["2 to destroy"]);
 }
 
 #[test]

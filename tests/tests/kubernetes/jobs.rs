@@ -112,7 +112,7 @@ fn success_is_remembered() {
         &project,
         &job(
             "migrate",
-            r#"manifest: spec: template: spec: containers: [{image: "two"}]"#,
+            r#"wait: {}, manifest: spec: template: spec: containers: [{image: "two"}]"#,
         ),
     );
     run(&project, APPLY, 0, &[]);
@@ -197,7 +197,7 @@ fn without_a_wait() {
     let Some(cluster) = &Cluster::shared() else {
         return;
     };
-    let project = cluster.project(&job("unattended", ""));
+    let project = cluster.project(&job("unattended", "wait: {}"));
     run(&project, APPLY, 0, &[]);
     end(cluster, "unattended", Some("Succeeded"));
     run(&project, CHECK, 0, &[]);
@@ -208,11 +208,34 @@ fn without_a_wait() {
     // The cluster would not have removed this one yet.
     let project = cluster.project(&job(
         "early",
-        "manifest: spec: ttlSecondsAfterFinished: 3600",
+        "wait: {}, manifest: spec: ttlSecondsAfterFinished: 3600",
     ));
     run(&project, APPLY, 0, &[]);
     end(cluster, "early", None);
     run(&project, CHECK, 2, &["1 to add"]);
+}
+
+#[test]
+fn a_job_that_deletes_itself_is_awaited_by_default() {
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let namespace = "awaited-by-default";
+    cluster.kubectl(&format!("create namespace {namespace}"));
+    let project = cluster.project("");
+    declare_in(&project, namespace, &job("migrate", ""));
+    apply_with_pod(cluster, &project, namespace, "Failed")
+        .exits(1)
+        .says(&["Failed is True"]);
+    cluster.kubectl(&format!(
+        "wait -n {namespace} --for=delete job/migrate --timeout=60s"
+    ));
+    apply_with_pod(cluster, &project, namespace, "Succeeded").exits(0);
+    run(&project, CHECK, 0, &[]);
+
+    // A suspended Job would never finish.
+    let suspended = cluster.project(&job("suspended", "manifest: spec: suspend: true"));
+    run(&suspended, APPLY, 0, &["1 added"]);
 }
 
 #[test]

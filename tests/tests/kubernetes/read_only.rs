@@ -225,8 +225,8 @@ fn a_reader_learns_of_lost_replicas_and_claims() {
             0,
             "to data-queue-0.",
         ),
-        ("Delete", "", 1, "from 3 replicas to 1"),
-        ("Retain", "", 0, "from 3 replicas to 1"),
+        ("Delete", "", 0, "keeps its 3 replicas"),
+        ("Retain", "", 0, "keeps its 3 replicas"),
         ("Retain", "manifest: spec: replicas: 1", 0, "1 to change"),
         ("Delete", "manifest: spec: replicas: 4", 0, "1 to change"),
     ] {
@@ -240,7 +240,7 @@ fn a_reader_learns_of_lost_replicas_and_claims() {
 
     // Once somebody else has set the number, leaving it out changes nothing.
     cluster.kubectl("scale -n read-only-scaling statefulset queue --replicas=4");
-    pipeline.check_same_findings(&set("Delete", ""), 0, &["Removed fields stay"]);
+    pipeline.check_same_findings(&set("Delete", ""), 0, &["keeps its 4 replicas"]);
 }
 
 #[test]

@@ -7,7 +7,9 @@ use serde_json::Value as Json;
 use super::claim::{Migration, OwnershipClaim};
 use super::takeover::{FieldTakeover, with_managers};
 use super::update::UpdateRequest;
-use super::{Context, Object, dropped_versions, jobs, prerequisites, replace, settle, stale};
+use super::{
+    Context, Object, dropped_versions, jobs, prerequisites, replace, replicas, settle, stale,
+};
 use crate::api::{self, Api, ObjectTarget};
 use crate::body::body;
 use crate::error::{Error, Result};
@@ -131,6 +133,11 @@ fn create_or_adopt(object: &mut Object, target: &ObjectTarget, context: &Context
         &adoption_mark(&live, &api.owner),
         api,
     )?;
+    if replicas::to_keep(&update, &live).is_some() {
+        take_over(&update, |live| {
+            Ok(FieldTakeover::of_replicas(&update, live))
+        })?;
+    }
     write(
         &nothing,
         object,
@@ -178,7 +185,7 @@ fn update_own(
         ));
     }
 
-    if FieldTakeover::is_possible(object, &claim, api) {
+    if FieldTakeover::is_possible(prior, object, &claim, &update) {
         // The server would not refuse the takeover of an object that needs this repair, but would
         // erase all of its managers.
         dropped_versions::repair(target, api, is_own)?;

@@ -63,6 +63,12 @@ fn is_own(entry: &InventoryEntry, api: &Api) -> bool {
         || is_made_by(&entry.stub, &api.manager)
 }
 
+/// Whether this project manages an object, or has done so. Unlike [`is_own`], this leaves out the
+/// objects to which a controller has only copied the mark.
+fn is_managed_here(entry: &InventoryEntry, api: &Api) -> bool {
+    entry.managed_by.is_some() && is_own(entry, api)
+}
+
 /// Whether another project manages an object.
 fn is_foreign(entry: &InventoryEntry, api: &Api) -> bool {
     entry

@@ -17,7 +17,7 @@ use serde_json::Value as Json;
 use super::claim::{Migration, OwnershipClaim};
 use super::{Context, Object, delete, replace, settle};
 use crate::error::Result;
-use crate::manifest::is_terminating;
+use crate::manifest::{is_terminating, value_at};
 use crate::ready::{NotReady, WaitConditions, is_true};
 use history::JobOutcome;
 pub use hooks::check_hook;
@@ -41,6 +41,13 @@ fn time_to_live(live: &Json) -> Option<Duration> {
     live["spec"]["ttlSecondsAfterFinished"]
         .as_u64()
         .map(Duration::from_secs)
+}
+
+/// Whether a manifest is that of a Job which the cluster deletes once it has finished.
+pub fn deletes_itself(object: &Object) -> bool {
+    object.field(&["apiVersion"]) == "batch/v1"
+        && object.field(&["kind"]) == "Job"
+        && !value_at(&object.manifest, &["spec", "ttlSecondsAfterFinished"]).is_null()
 }
 
 /// Whether this is a successful Job that only waits for its Pods to be deleted.
@@ -86,7 +93,7 @@ fn may_have_expired(job: &Json) -> bool {
 /// Replaces an awaited Job that has to run again. The record may be outdated, so only the cluster
 /// decides.
 pub fn plan_rerun(plan: &mut Plan<Object>, context: &Context) {
-    let is_awaited_job = plan.planned.wait.known().is_some()
+    let is_awaited_job = settle::conditions(&plan.planned).is_some()
         && plan.prior.as_ref().is_some_and(|prior| {
             prior.field(&["apiVersion"]) == "batch/v1" && prior.field(&["kind"]) == "Job"
         });
@@ -162,7 +169,7 @@ fn replace_if_needed(plan: &mut Plan<Object>, context: &Context) -> Result<()> {
 /// Returns `None` unless the Job has a time to live and there is a wait. An unchanged wait counts
 /// as satisfied unless the claim says that the last apply ended too early.
 fn unconfirmed_job(prior: &Object, planned: &Object, claim: &OwnershipClaim) -> Option<Json> {
-    let wait = planned.wait.known()?;
+    let wait = settle::conditions(planned)?;
     if !claim.must_wait && planned.wait == prior.wait {
         return None;
     }
@@ -208,7 +215,7 @@ pub fn update_record(
             None => history::outcome(&job, &wait, &target, api),
         };
         let if_unknown = "The Job is gone, and pravo did not see whether it succeeded.\nTo run it \
-                          again, use --replace. If it did succeed, remove wait.";
+                          again, use --replace. If it did succeed, set wait: {}.";
         settle::accept_outcome(&mut updated, &target, outcome, if_unknown, context)?;
     }
     OwnershipClaim::amend(context, |claim| claim.must_wait = false);

@@ -14,7 +14,7 @@ use super::plan::{conclude_refused, mark_unchecked};
 use super::scaling::ScalingChange;
 use super::takeover::FieldTakeover;
 use super::update::UpdateRequest;
-use super::{Context, Object, ports};
+use super::{Context, Object, ports, replicas};
 use crate::api::{Api, ObjectTarget};
 use crate::body::body;
 use crate::error::{Error, Result};
@@ -176,6 +176,8 @@ fn check_update(
     }
 
     let mut findings = update.kept_by_managers();
+    let kept_replicas = update.takeover.kept_replicas;
+    findings.extend(kept_replicas.map(|count| replicas::notice(&target.id, count)));
     findings.extend(update.scaling());
     // With the permission to write, the server has reported the conflicts, or will in the apply.
     if is_read_only(plan) && !plan.planned.is_forced() {
@@ -229,7 +231,7 @@ impl<'a> LocalUpdate<'a> {
             ..planned.clone()
         };
         let update = UpdateRequest::new(&prior.manifest, &filled, target, &claim.mark, api)?;
-        let takeover = if FieldTakeover::is_possible(&filled, &claim, api) {
+        let takeover = if FieldTakeover::is_possible(prior, &filled, &claim, &update) {
             FieldTakeover::new(prior, &filled, &claim, &update, live)?
         } else {
             FieldTakeover::default()
@@ -241,14 +243,19 @@ impl<'a> LocalUpdate<'a> {
             .partition(|manager| manager.is(&update.manager));
         let mut owned = fields_of(own);
         owned.add(&takeover.removed);
-        let owned_alone = owned.without(&fields_of(others));
+        let owned_alone = takeover.without_kept_replicas(owned.without(&fields_of(others)));
+
+        // A recorded manifest that drift has made invalid has nothing to compare.
+        let mut old_body = body(&prior.manifest, &claim.mark).unwrap_or_default();
+        if takeover.kept_replicas.is_some() {
+            replicas::remove_from_body(&mut old_body);
+        }
 
         Ok(Self {
             manifest: &planned.manifest,
             live,
             before: stored_form(live.clone())?,
-            // A recorded manifest that drift has made invalid has nothing to compare.
-            old_body: body(&prior.manifest, &claim.mark).unwrap_or_default(),
+            old_body,
             update,
             stand_ins,
             takeover,
@@ -311,10 +318,8 @@ impl<'a> LocalUpdate<'a> {
             id: &self.update.target.id,
             before: &self.before,
             after: &after,
-            manifest: self.manifest,
-            orphans: false,
         };
-        scaling.check()
+        scaling.check_update()
     }
 
     /// The fields of other managers that the update changes or removes.

@@ -17,6 +17,7 @@ mod ports;
 mod prerequisites;
 mod read;
 mod replace;
+mod replicas;
 mod scaling;
 mod settle;
 mod stale;
@@ -68,7 +69,8 @@ pub struct Object {
     /// provider lists.
     #[pravo(optional)]
     ignore_managers: Attr<Vec<String>>,
-    /// What the apply waits for.
+    /// What the apply waits for. A Job with `ttlSecondsAfterFinished` waits for the condition
+    /// `Complete` by default, and `{}` turns that off.
     #[pravo(optional)]
     wait: Attr<WaitConditions>,
     /// How long to wait for `wait` to be satisfied, and for a deletion to finish. Defaults to

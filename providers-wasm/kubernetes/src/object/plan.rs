@@ -320,8 +320,14 @@ impl<'a> DryRun<'a> {
             Some(update) => update.request(false),
             None => create_request(planned, &target, api)?.query("dryRun", "All"),
         };
+        let reads = match (&plan.prior, &update) {
+            (Some(prior), Some(update)) => {
+                FieldTakeover::is_possible(prior, planned, &claim, update)
+            }
+            _ => false,
+        };
         let dry_run = Self {
-            reads: update.is_some() && FieldTakeover::is_possible(planned, &claim, api),
+            reads,
             target,
             update,
             stand_ins,

@@ -10,7 +10,7 @@ use super::plan::{mark_unchecked, plan_from_dry_run};
 use super::scaling::ScalingChange;
 use super::takeover::{FieldTakeover, with_managers};
 use super::update::UpdateRequest;
-use super::{Object, replace, stale};
+use super::{Object, replace, replicas, stale};
 use crate::body::body;
 use crate::error::{Error, Result};
 use crate::fields::conflict::FieldConflict;
@@ -153,7 +153,11 @@ impl<'a> UpdatePlanner<'a> {
 
         // Find the removed fields that stay in the object. A recorded manifest is only invalid if
         // drift has made it so, and then it has nothing to compare.
-        let old = body(&self.prior.manifest, &self.claim.mark).unwrap_or_default();
+        let mut old = body(&self.prior.manifest, &self.claim.mark).unwrap_or_default();
+        let kept_replicas = self.takeover.kept_replicas;
+        if kept_replicas.is_some() {
+            replicas::remove_from_body(&mut old);
+        }
         let new = body(&self.plan.planned.manifest, &self.claim.mark)?;
         let managers = self.takeover.managers_after(&answer, &self.update.manager);
         let change = ManifestChange {
@@ -176,6 +180,7 @@ impl<'a> UpdatePlanner<'a> {
             .kept_by_managers()
             .into_iter()
             .chain(leftovers::server_warning(&kept))
+            .chain(kept_replicas.map(|count| replicas::notice(&self.update.target.id, count)))
             .collect();
 
         // An imported object needs no update if the manifest only spells it differently.
@@ -198,10 +203,8 @@ impl<'a> UpdatePlanner<'a> {
             id: &self.update.target.id,
             before: &self.prior.object,
             after: &answer,
-            manifest: &self.plan.planned.manifest,
-            orphans: false,
         };
-        self.plan.diagnostics.0.extend(scaling.check());
+        self.plan.diagnostics.0.extend(scaling.check_update());
         plan_from_dry_run(self.plan, answer, &self.prior.object);
         Ok(())
     }

@@ -1,5 +1,5 @@
-//! Changes that scale a workload down without saying so, or that delete the claims of a StatefulSet
-//! by scaling it down.
+//! Changes that delete the claims of a StatefulSet by scaling it down, and replacements that would
+//! scale a workload down without saying so.
 
 use std::ops::Range;
 
@@ -17,55 +17,48 @@ pub struct ScalingChange<'a> {
     pub before: &'a Value,
     /// The object after the change. For a new object, its manifest is enough.
     pub after: &'a Value,
-    pub manifest: &'a Value,
-    /// Whether the old Pods are meant to outlive a replacement.
-    pub orphans: bool,
 }
 
 impl ScalingChange<'_> {
-    /// Reports a change that loses claims, or that scales down because the manifest leaves out
-    /// `replicas`. The latter is an error if it loses claims or orphaned Pods. Everything else is a
-    /// warning.
-    pub fn check(&self) -> Option<Diagnostic> {
-        let id = self.id;
+    /// Warns if the change loses claims.
+    pub fn check_update(&self) -> Option<Diagnostic> {
+        let claims = self.lost_claims(ordinals(self.before)?, &ordinals(self.after)?)?;
+        Some(Diagnostic::warning(
+            format!(
+                "Scaling {} down also deletes PersistentVolumeClaims",
+                self.id
+            ),
+            format!(
+                "{claims}\nTo keep them, set spec.persistentVolumeClaimRetentionPolicy.whenScaled \
+                 to Retain."
+            ),
+        ))
+    }
+
+    /// Like [`Self::check_update`], but also refuses to scale down because the manifest leaves out
+    /// `replicas`. Unlike an updated object, a new one cannot keep the present number.
+    pub fn check_replacement(&self) -> Option<Diagnostic> {
         let old = ordinals(self.before)?;
         let new = ordinals(self.after)?;
         let before = old.end - old.start;
         let after = new.end - new.start;
-        let claims = self.lost_claims(old, &new);
-
-        let is_implicit =
-            after < before && value_at(self.manifest, &["spec", "replicas"]).is_null();
-        if !is_implicit {
-            let detail = format!(
-                "{}\nTo keep them, set spec.persistentVolumeClaimRetentionPolicy.whenScaled to \
-                 Retain.",
-                claims?
-            );
-            return Some(Diagnostic::warning(
-                format!("Scaling {id} down also deletes PersistentVolumeClaims"),
-                detail,
-            ));
+        if after >= before || !value_at(self.after, &["spec", "replicas"]).is_null() {
+            return self.check_update();
         }
 
         let summary = format!(
-            "{id} would go from {before} replicas to {after}, because its manifest does not set \
-             spec.replicas"
+            "Replacing {} would take it from {before} replicas to {after}, because its manifest \
+             does not set spec.replicas",
+            self.id
         );
-        let advice = format!("Set spec.replicas to the number that you want, such as {before}.");
-        Some(match claims {
-            Some(claims) => Diagnostic::error(
-                summary,
-                format!("That would delete PersistentVolumeClaims. {claims}\n{advice}"),
-            ),
-            None if self.orphans => Diagnostic::error(
-                summary,
-                format!(
-                    "The new object would adopt the old Pods and delete the surplus.\n{advice}"
-                ),
-            ),
-            None => Diagnostic::warning(summary, advice),
-        })
+        let mut detail = format!(
+            "Set spec.replicas to the number that you want, such as {before}. If you remove it \
+             again after the replacement, the object keeps that number."
+        );
+        if let Some(claims) = self.lost_claims(old, &new) {
+            detail = format!("That would delete PersistentVolumeClaims. {claims}\n{detail}");
+        }
+        Some(Diagnostic::error(summary, detail))
     }
 
     /// Describes the claims that the cluster deletes with the Pods that are no longer needed.

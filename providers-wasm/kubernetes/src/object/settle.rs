@@ -15,7 +15,7 @@ use crate::drift::observe;
 use crate::error::{Error, Result};
 use crate::fields::managers::{fields_of, managers};
 use crate::fields::step;
-use crate::manifest::{is_terminating, stored_form};
+use crate::manifest::{is_terminating, stored_form, value_at};
 use crate::ready::{NotReady, WaitConditions};
 
 /// From this poll on, which is after about six seconds, the state includes the reasons of the Pods.
@@ -94,7 +94,7 @@ pub fn note_if_unready(object: &Object, live: &Json, context: &Context) {
 /// Notices an update that was killed while it was waiting. The refreshed record matches the code,
 /// so nothing else would make the next apply wait.
 pub fn note_killed_update(recorded: &Object, live: &Json, context: &Context) -> Result<()> {
-    if recorded.wait.is_null() || readiness(recorded, live).is_ok() {
+    if conditions(recorded).is_none() || readiness(recorded, live).is_ok() {
         return Ok(());
     }
 
@@ -115,9 +115,27 @@ pub fn note_killed_update(recorded: &Object, live: &Json, context: &Context) -> 
     Ok(())
 }
 
-/// The resource's `wait`, or no conditions if it has none.
+/// What the apply of a resource waits for, if anything.
+///
+/// A Job that deletes itself is awaited by default, because nothing shows afterwards whether it has
+/// failed. That does not apply to a suspended Job, which would never finish.
+pub fn conditions(object: &Object) -> Option<WaitConditions> {
+    let is_suspended = *value_at(&object.manifest, &["spec", "suspend"]) == Value::Bool(true);
+    if object.wait.is_null() && jobs::deletes_itself(object) && !is_suspended {
+        return Some(WaitConditions {
+            condition: "Complete".to_owned().into(),
+            ..WaitConditions::default()
+        });
+    }
+
+    // An empty `wait` turns that default off.
+    let configured = object.wait.known()?;
+    (*configured != WaitConditions::default()).then(|| configured.clone())
+}
+
+/// Like [`conditions`], but with empty conditions for a resource that waits for nothing.
 pub fn awaited(object: &Object) -> WaitConditions {
-    object.wait.known().cloned().unwrap_or_default()
+    conditions(object).unwrap_or_default()
 }
 
 /// Reads the object again, updates `last_seen`, and checks whether the wait is over.

@@ -6,9 +6,9 @@
 
 use serde_json::{Value as Json, json};
 
-use super::Object;
 use super::claim::{Migration, OwnershipClaim};
 use super::update::UpdateRequest;
+use super::{Object, replicas};
 use crate::api::{self, Api, ObjectTarget};
 use crate::body::body;
 use crate::error::Result;
@@ -37,12 +37,22 @@ pub struct FieldTakeover {
     pub removed: FieldSet,
     /// The fields that other managers still own afterwards.
     pub foreign: FieldSet,
+    /// The number of replicas that the object keeps, because the takeover leaves that field without
+    /// an owner.
+    pub kept_replicas: Option<u64>,
 }
 
 impl FieldTakeover {
     /// Whether an update may have fields to take over, so that the object has to be read.
-    pub fn is_possible(planned: &Object, claim: &OwnershipClaim, api: &Api) -> bool {
-        claim.migration != Migration::Done || planned.detection(api).is_enabled
+    pub fn is_possible(
+        prior: &Object,
+        planned: &Object,
+        claim: &OwnershipClaim,
+        update: &UpdateRequest,
+    ) -> bool {
+        claim.migration != Migration::Done
+            || planned.detection(update.api).is_enabled
+            || replicas::is_dropped(&prior.manifest, update)
     }
 
     /// Decides which fields of `live` move to pravo's manager: those of the tools that installed an
@@ -79,6 +89,13 @@ impl FieldTakeover {
         let applied = last_applied(live);
         let detection = planned.detection(update.api);
         let mut takeover = Self::default();
+        if replicas::is_dropped(&prior.manifest, update) {
+            takeover.kept_replicas = replicas::to_keep(update, live);
+        }
+        if takeover.kept_replicas.is_some() {
+            replicas::remove_from_body(&mut old);
+        }
+
         for manager in &all {
             let remaining = if claim.inherits_from(manager, &all) {
                 let taken =
@@ -87,11 +104,10 @@ impl FieldTakeover {
                 takeover.taken.insert(&annotation(LAST_APPLIED));
                 takeover.predecessors.push(manager.clone());
                 // Defaults end up without an owner, as in an object that pravo created.
-                Some(
-                    without_bookkeeping(&intended(manager, live, &applied))
-                        .within(live)
-                        .without(&taken),
-                )
+                let remaining = without_bookkeeping(&intended(manager, live, &applied))
+                    .within(live)
+                    .without(&taken);
+                Some(takeover.without_kept_replicas(remaining))
             } else if detection.covers(manager) && !manager.is(&update.manager) {
                 takeover.take_additions(manager, &old, new)
             } else {
@@ -143,8 +159,25 @@ impl FieldTakeover {
         }
     }
 
+    /// A takeover that only keeps the replicas of `live`, for an object that has no record.
+    pub fn of_replicas(update: &UpdateRequest, live: &Json) -> Self {
+        Self {
+            kept_replicas: replicas::to_keep(update, live),
+            ..Self::default()
+        }
+    }
+
     pub fn is_empty(&self) -> bool {
-        self.taken.is_empty()
+        self.taken.is_empty() && self.kept_replicas.is_none()
+    }
+
+    /// The `fields` of a manager, without the number of replicas if the object keeps that number.
+    pub fn without_kept_replicas(&self, fields: FieldSet) -> FieldSet {
+        if self.kept_replicas.is_some() {
+            replicas::remove_from_fields(&fields)
+        } else {
+            fields
+        }
     }
 
     /// Whether the conflict is gone once the fields have moved.
@@ -183,6 +216,11 @@ impl FieldTakeover {
     /// which has the defaults that replace them.
     pub fn predict(&self, answer: &mut Json, body: &Json, copy: &Json) {
         prune(answer, &self.removed, &self.foreign, body, copy);
+        if let Some(count) = self.kept_replicas
+            && let Some(Json::Object(spec)) = answer.get_mut("spec")
+        {
+            spec.insert("replicas".to_owned(), count.into());
+        }
     }
 
     /// Writes the new `managedFields`. The server returns 409 if the object has changed since it
@@ -195,6 +233,7 @@ impl FieldTakeover {
         let all = managers(live);
         let mut own = fields_of(all.iter().filter(|manager| manager.is(&update.manager)));
         own.add(&self.taken);
+        let own = self.without_kept_replicas(own);
         let with_fields = |entry: &Json, fields: &FieldSet| {
             let mut entry = entry.clone();
             entry["fieldsV1"] = fields.to_json();

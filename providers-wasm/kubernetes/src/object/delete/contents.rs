@@ -4,7 +4,7 @@ use serde_json::Value as Json;
 
 use super::dependents::{DeletionCascade, is_routine};
 use super::losses::{DeletionLosses, is_claim};
-use super::{is_own, require_no_foreign};
+use super::{is_managed_here, require_no_foreign};
 use crate::api::Api;
 use crate::error::{Error, Result};
 use crate::id::ObjectId;
@@ -53,13 +53,12 @@ pub fn add_namespace_losses(name: &str, losses: &mut DeletionLosses, api: &Api) 
     let (covered, others): (Vec<_>, Vec<_>) = inventory
         .in_namespace(name)
         .iter()
-        .partition(|entry| is_own(entry, api) || is_bookkeeping(entry, inventory));
-    // Controllers copy annotations to the objects that they create.
+        .partition(|entry| is_managed_here(entry, api) || is_bookkeeping(entry, inventory));
     losses.add_own(
         covered
             .iter()
             .copied()
-            .filter(|entry| is_own(entry, api) && entry.owners.is_empty()),
+            .filter(|entry| is_managed_here(entry, api)),
     );
     // The plans for the owners report their dependents.
     let cascade =
@@ -91,14 +90,14 @@ pub fn add_definition_losses(definition: &Json, losses: &mut DeletionLosses, api
         inventory
             .entries()
             .iter()
-            .filter(|entry| !is_own(entry, api)),
+            .filter(|entry| !is_managed_here(entry, api)),
         api,
     );
     losses.add_own(
         inventory
             .entries()
             .iter()
-            .filter(|entry| is_own(entry, api)),
+            .filter(|entry| is_managed_here(entry, api)),
     );
     losses.add_gaps(&inventory.gaps);
 }
@@ -118,6 +117,7 @@ fn defined_kind(definition: &Json) -> Option<Kind> {
         plural: spec["names"]["plural"].as_str()?.to_owned(),
         namespaced: spec["scope"] == "Namespaced",
         has_status: false,
+        has_scale: false,
     })
 }
 

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use serde_json::Value as Json;
 
 use super::losses::DeletionLosses;
-use super::{is_own, require_no_foreign};
+use super::{is_managed_here, is_own, require_no_foreign};
 use crate::api::Api;
 use crate::error::Result;
 use crate::id::ObjectId;
@@ -111,12 +111,12 @@ pub fn add_dependents(
         .map(|entry| entry.uid.as_str())
         .or(recorded_uid);
     let cascade = DeletionCascade::from(uid, &inventories);
-    losses.add(
-        cascade
-            .taken()
-            .filter(|entry| entry.id != *id && !is_routine(entry)),
-        api,
-    );
+    let (own, others): (Vec<_>, Vec<_>) = cascade
+        .taken()
+        .filter(|entry| entry.id != *id && !is_routine(entry))
+        .partition(|entry| is_managed_here(entry, api));
+    losses.add_own(own.into_iter());
+    losses.add(others.into_iter(), api);
 
     // The same plan may delete the other owners, and none of them would take the dependent on its
     // own.

@@ -24,6 +24,15 @@ pub fn is_claim(id: &ObjectId) -> bool {
     id.group.is_empty() && id.kind == CLAIM
 }
 
+/// The kind of an object in the form `Kind[.group]`.
+fn qualified_kind(id: &ObjectId) -> String {
+    if id.group.is_empty() {
+        id.kind.clone()
+    } else {
+        format!("{}.{}", id.kind, id.group)
+    }
+}
+
 /// Names by `Kind[.group]`.
 #[derive(Default)]
 struct NamesByKind(BTreeMap<String, BTreeSet<String>>);
@@ -31,24 +40,13 @@ struct NamesByKind(BTreeMap<String, BTreeSet<String>>);
 impl NamesByKind {
     /// Adds the names of `entries`. Names in the namespace `home` are not qualified with it.
     fn add<'e>(&mut self, entries: impl Iterator<Item = &'e InventoryEntry>, home: Option<&str>) {
-        for ObjectId {
-            kind,
-            group,
-            namespace,
-            name,
-        } in entries.map(|entry| &entry.id)
-        {
-            let namespace = namespace
+        for id in entries.map(|entry| &entry.id) {
+            let name = &id.name;
+            let namespace = id
+                .namespace
                 .as_deref()
                 .filter(|namespace| Some(*namespace) != home);
-            let names = self
-                .0
-                .entry(if group.is_empty() {
-                    kind.clone()
-                } else {
-                    format!("{kind}.{group}")
-                })
-                .or_default();
+            let names = self.0.entry(qualified_kind(id)).or_default();
             names.insert(
                 namespace.map_or_else(|| name.clone(), |namespace| format!("{namespace}/{name}")),
             );
@@ -186,11 +184,20 @@ impl DeletionLosses {
 
     /// The warning about a contained `object` with this project's mark. An object that was kept or
     /// forgotten still has the mark. Only the host can tell, so it drops the warning if the plan
-    /// deletes the object.
+    /// deletes the object, and otherwise turns the warning into an error.
     fn released(&self, object: &ObjectId, advice: &str) -> Diagnostic {
-        let detail = format!("This root created it, but no longer manages it.\n{advice}");
+        let namespace = match &object.namespace {
+            Some(name) => format!(" --namespace {name}"),
+            None => String::new(),
+        };
+        let detail = format!(
+            "This root has kept or forgotten it, so that it would stay in the cluster.\n{advice}\n\
+             If you no longer need it, first run: kubectl delete {} {}{namespace}",
+            qualified_kind(object),
+            object.name
+        );
         Diagnostic::warning(
-            format!("Deleting {} also deletes {object}", self.id),
+            format!("Deleting {} would also delete {object}", self.id),
             detail,
         )
         .at(path_of(&object.to_string()))
@@ -241,7 +248,10 @@ impl DeletionLosses {
 
     /// Whether any object or data is known to be affected.
     pub fn has_any(&self) -> bool {
-        !self.certain.0.is_empty() || !self.shared.0.is_empty() || self.volume.is_some()
+        !self.certain.0.is_empty()
+            || !self.own.is_empty()
+            || !self.shared.0.is_empty()
+            || self.volume.is_some()
     }
 
     /// Drops the losses of an object that turns out not to be deleted. The gaps apply to other
@@ -250,6 +260,7 @@ impl DeletionLosses {
         self.certain = NamesByKind::default();
         self.items.clear();
         self.shared = NamesByKind::default();
+        self.own.clear();
         self.foreign.clear();
     }
 

@@ -153,10 +153,8 @@ pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
                 id: &id,
                 before: &before,
                 after: &new.manifest,
-                manifest: &new.manifest,
-                orphans,
             };
-            plan.diagnostics.0.extend(scaling.check());
+            plan.diagnostics.0.extend(scaling.check_replacement());
             let api = context.configuration;
             let smaller = volumes::smaller_claims(&id, &before, &new.manifest, orphans, api);
             plan.diagnostics.0.extend(smaller);

@@ -12,18 +12,15 @@ use serde_json::{Value as Json, json};
 use super::history;
 use crate::api::{Api, ObjectTarget};
 use crate::error::Result;
-use crate::manifest::{stored_form, value_at};
+use crate::manifest::stored_form;
 use crate::object::claim::{Migration, OwnershipClaim};
 use crate::object::{Context, Object, settle};
 
 /// Notes the earlier Jobs in the plan for a new Job that is awaited and deletes itself.
 pub fn note_earlier_jobs(plan: &Plan<Object>, context: &Context) {
     let planned = &plan.planned;
-    let deletes_itself = planned.field(&["apiVersion"]) == "batch/v1"
-        && planned.field(&["kind"]) == "Job"
-        && !value_at(&planned.manifest, &["spec", "ttlSecondsAfterFinished"]).is_null();
-    if plan.prior.is_some() || !deletes_itself || planned.wait.is_null() || planned.id.is_missing()
-    {
+    let is_awaited = super::deletes_itself(planned) && settle::conditions(planned).is_some();
+    if plan.prior.is_some() || !is_awaited || planned.id.is_missing() {
         return;
     }
 

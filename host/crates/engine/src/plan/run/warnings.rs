@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, Severity};
 use pravo_model::{Address, Path, PathStep};
 
 use crate::diagnostics::some_of;
@@ -48,6 +48,40 @@ pub(super) fn drop_announced(draft: &mut DraftPlan<'_>, announced: &HashSet<Stri
         }
     }
     draft.report.warnings = warnings;
+}
+
+/// Turns the remaining warnings about single contents of deleted containers into errors.
+///
+/// [`drop_announced`] has removed the items, and the warnings about contents that the plan deletes.
+/// What is left at `contains[ID]` is an object that the project has chosen to leave in place.
+pub(super) fn take_released_contents(draft: &mut DraftPlan<'_>) -> Vec<Diagnostic> {
+    let containers: HashSet<String> = draft
+        .deleted()
+        .filter_map(|(_, deletion)| {
+            let subject = &deletion.subject;
+            let attribute = subject.schema().contains.clone()?;
+            Some(subject.reporter.path(&Path::attribute(attribute)))
+        })
+        .collect();
+    if containers.is_empty() {
+        return Vec::new();
+    }
+
+    let is_about_content = |warning: &mut Diagnostic| {
+        let mut separators = warning.path.match_indices(['.', '[']);
+        separators.any(|(end, _)| {
+            let parent = warning.path.get(..end);
+            parent.is_some_and(|parent| containers.contains(parent))
+        })
+    };
+    let released = draft.report.warnings.extract_if(.., is_about_content);
+    released
+        .map(|warning| Diagnostic {
+            severity: Severity::Error,
+            code: "plan.contained".into(),
+            ..warning
+        })
+        .collect()
 }
 
 /// If `warning` is an item, returns the path of the warning that sums it up. An item has no detail,

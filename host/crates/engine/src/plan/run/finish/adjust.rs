@@ -140,6 +140,13 @@ fn check_containers(draft: &mut DraftPlan<'_>, dispatcher: &Dispatcher<'_>) -> R
     }
     let findings = containers::check(draft, dispatcher.rules.language);
     warnings::drop_announced(draft, &findings.announced);
+
+    // A provider cannot tell which contents still have a record, so its warnings would repeat the
+    // errors about those.
+    let released = warnings::take_released_contents(draft);
+    if findings.errors.is_empty() {
+        draft.report.add_findings(released);
+    }
     draft.report.add_findings(findings.errors);
     // The general check of losses would repeat these errors, with less helpful advice.
     draft.report.check()
