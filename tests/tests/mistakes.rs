@@ -253,7 +253,7 @@ fn command_lines_get_advice() {
 }
 
 #[test]
-fn an_instance_that_does_not_reach_a_definition_gets_a_warning() {
+fn an_instance_that_does_not_reach_a_definition_is_refused() {
     let sandbox = Sandbox::initialised(
         r#"package demo
 import "pravo.dev/providers/hashicorp/tls"
@@ -262,20 +262,32 @@ $tls: tls.#Provider
 "#,
     );
     assert_eq!(plan(&sandbox, "m: #M").exits(0).stderr, "");
+    for code in ["m: #M & {$tls: $tls}", "#N: {$own: $own}"] {
+        plan(&sandbox, code).exits(1).says(&["refers to itself"]);
+    }
+
     sandbox.write(
         "proxy.cue",
         "package demo\n$tls: proxy: [{from_env: false}]",
     );
     let omitted = "m is not given a provider instance for $tls";
-    for (code, warning) in [
+    for (code, error) in [
         ("m: #M & {$tls: $tls}", r#""$tls": $tls"#),
         ("m: #M", omitted),
         (r#"a: #M & {"$tls": $tls}, m: #M"#, omitted),
+        ("m: {#M}", omitted),
+        ("_all: a: {}, for one in _all {m: #M & one}", omitted),
+        (
+            r#"#N: {$tls: #M.$tls, in: #M & {"$tls": $tls}}, m: #N"#,
+            omitted,
+        ),
         ("#N: m: #M, n: #N", omitted),
     ] {
-        plan(&sandbox, code).exits(0).says(&[warning]);
+        plan(&sandbox, code).exits(1).says(&[error]);
+        sandbox.pravo("validate").exits(1).says(&[error]);
     }
-    sandbox.pravo("validate").exits(0).says(&[omitted]);
+    sandbox.pravo("apply --auto-approve").exits(1);
+    assert_eq!(sandbox.read("pravo.state"), None);
     plan(&sandbox, r#"m: #M & {key: algorithm: "none"}"#)
         .exits(1)
         .says(&[omitted]);
@@ -288,6 +300,8 @@ $tls: tls.#Provider
         r#"_all: a: "$tls": $tls, for one in _all {m: #M & one}"#,
         r#"#N: m: #M, n: #N & {m: "$tls": $tls}"#,
         "m: #M & {$tls: {}}",
+        "#N: m: #M & {$tls: {}}, n: #N",
+        r#"#Unused: m: #M, m: #M & {"$tls": $tls}"#,
     ] {
         assert_eq!(plan(&sandbox, code).exits(0).stderr, "", "{code}");
     }

@@ -84,6 +84,8 @@ fn errors_are_those_of_validate() {
         "pet: $lifecycle: ignore_changes: [\"lenght\"]",
         "$settings: refrsh: \"never\"",
         "$settings: pravo: \">= 99\"",
+        "size: 3, a: {size: *1 | int} & {size: size}",
+        "token: \"a\" @sensitve()",
     ] {
         let text = format!("{HEAD}{mistake}\n");
         let reported = comparable(&client.set("main.cue", &text));
@@ -98,7 +100,7 @@ fn errors_are_those_of_validate() {
     }
     assert_eq!(
         codes(&client.set("main.cue", &format!("{HEAD}$setting: 1\n"))),
-        ["specification.habit"]
+        ["specification.settings"]
     );
     assert_eq!(codes(&client.set("main.cue", HEAD)), NONE);
 }

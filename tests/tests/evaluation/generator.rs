@@ -154,6 +154,14 @@ const PARTS: &[(&str, &[&str])] = &[
     ),
     // Groups.
     (
+        r#"_t@: zones: ["a@", "b@"] ; _g@: *_t@.zones | [...string] ; for n in _g@ {g@: (n): #Tenant & {name: n}}"#,
+        &[],
+    ),
+    (
+        r#"#T@: sizes: a@: "large" ; _g@: *#T@.sizes | {[string]: string} ; for n, v in _g@ {g@: (n): #Tenant & {name: n, size: v}}"#,
+        &[],
+    ),
+    (
         r#"for n in NAMES! {shared: (n): FILE & {filename: "out/\(n)", content: TEXT}}"#,
         &[],
     ),
@@ -414,7 +422,9 @@ pub fn slip(project: &Project, seed: u64) -> Option<Project> {
 
 /// The project with one slip after which plain CUE drops a resource without an error.
 pub fn silent_slip(project: &Project, seed: u64) -> Option<Project> {
-    const EDITS: [(&str, &str); 4] = [
+    const EDITS: [(&str, &str); 6] = [
+        (": zones: [", ": areas: ["),
+        (": sizes: a", ": szies: a"),
         (
             "{kind: string, db",
             r#"{kind: string, if kind == "two" {n: 2}, db"#,

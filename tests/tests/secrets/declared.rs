@@ -73,20 +73,31 @@ fn errors_hide_a_marked_tag() {
 }
 
 #[test]
-fn a_mark_without_effect_gets_a_warning() {
+fn a_mark_without_effect_is_refused_and_its_secret_is_not_shown() {
     let sandbox = root("");
     for code in [
-        "a: 1\n@sensitive()",
-        "a: {@sensitive(), b: 1}",
+        "a: \"hunter2\"\n@sensitive()",
+        "a: {@sensitive(), b: \"hunter2\"}",
         "a: [...{int, @sensitive()}]",
-        "a: 1 @sensitve()",
+        "a: \"hunter2\" @sensitve()",
+        "a: \"hunter2\" & int @Sensitive()",
     ] {
         sandbox.write("main.cue", format!("package p\n{code}"));
-        for command in ["validate", "plan"] {
-            sandbox
-                .pravo(command)
-                .exits(0)
-                .says(&["() has no effect", "main.cue:"]);
+        for command in [
+            "validate",
+            "plan --json",
+            "apply --auto-approve",
+            "output a",
+        ] {
+            let ran = sandbox.pravo(command).exits(1);
+            let shown = ran.stdout + &ran.stderr;
+            assert!(shown.contains("() has no effect"), "{command}: {shown}");
+            assert!(!shown.contains("hunter2"), "{command}: {shown}");
         }
+    }
+
+    for code in ["a: 1 @insensitive()", "a: 1 @sensitivity(low)"] {
+        sandbox.write("main.cue", format!("package p\n{code}"));
+        sandbox.pravo("validate").exits(0);
     }
 }

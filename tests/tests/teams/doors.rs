@@ -170,7 +170,11 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
     ),
     (
         "It keeps files out of Git, which a guarded run does not do.",
-        &[("crates/workspace/src/loader/gitignore.rs", 3)],
+        &[("crates/workspace/src/loader/gitignore.rs", 2)],
+    ),
+    (
+        "It runs Git, to ignore files and to name the commit. A guarded run does neither.",
+        &[("crates/workspace/src/loader/git.rs", 1)],
     ),
     (
         "It keeps a copy of files in the root's cache, which a guarded run does not do.",

@@ -1,6 +1,7 @@
 //! What a team relies on: shared states, saved plans in pipelines, pull requests and logins.
 
 mod bundled;
+mod commits;
 mod doors;
 mod history;
 mod kubeconfigs;

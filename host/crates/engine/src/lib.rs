@@ -76,6 +76,7 @@ pub use inspect::drift::DriftReport;
 pub use inspect::evaluate::Wanted;
 pub use inspect::query::Listing;
 pub use plan::{Plan, PlanFileError, Violation};
+pub use records::commits::GitCommit;
 pub use run::failure::{Failure, state_diagnostic};
 pub use run::interrupt::Interrupt;
 pub use run::observer::{InvocationEvent, Observer, Operation, RunEvent, Silent};

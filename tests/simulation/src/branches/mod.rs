@@ -7,7 +7,7 @@ mod stage;
 use std::collections::BTreeMap;
 
 use fastrand::Rng;
-use pravo_engine::Plan;
+use pravo_engine::{GitCommit, Plan};
 use pravo_model::Value;
 use pravo_model::front_end::Language;
 use pravo_model::plan::Action;
@@ -55,6 +55,19 @@ impl History {
         }
     }
 
+    /// The commit of a branch. The first branch descends from those that it reverts, and all others
+    /// are siblings.
+    fn commit(&self, index: usize) -> GitCommit {
+        let name = |index| format!("branch {index}");
+        let mut ancestors = vec!["base".to_owned()];
+        if index == 0 {
+            let reverted =
+                (1..self.branches.len()).filter(|other| self.branches[*other].is_reverted);
+            ancestors.extend(reverted.map(name));
+        }
+        GitCommit::new(&name(index), ancestors.iter().map(String::as_str))
+    }
+
     /// The merge of the first branches. One whose plan was refused is merged all the same.
     fn merge(&self, count: usize) -> Checkout {
         let kept = self.branches[..count]
@@ -74,6 +87,7 @@ impl History {
         let mut saved = Vec::new();
         for (index, branch) in self.branches.iter().enumerate() {
             let checkout = Checkout::new(&self.base.with(branch.edits.clone()), self.language);
+            let checkout = checkout.at(self.commit(index));
             saved.extend(
                 stage
                     .plan(&checkout)
@@ -91,7 +105,12 @@ impl History {
                 false => None,
             };
             let outcome = stage.apply(checkout, plan).await;
-            if let [(first, theirs)] = applied[..]
+            let is_superseded = self.branches[*index].is_reverted
+                && applied.first().is_some_and(|(first, _)| *first == 0);
+            check_commit(is_superseded, &outcome)?;
+            if is_superseded {
+                count("saved plans of reverted commits");
+            } else if let [(first, theirs)] = applied[..]
                 && only_adds_and_updates(theirs)
                 && only_adds_and_updates(plan)
             {
@@ -112,6 +131,13 @@ impl History {
                 count("replacements applied after other changes");
                 check_deletions(plan, &of_merge)?;
             }
+        }
+
+        // A rollback is a new plan of an ancestor of what has been applied.
+        if self.branches.iter().any(|branch| branch.is_reverted) {
+            let base = Checkout::new(&self.base.without_protection(), self.language);
+            count("rollbacks");
+            stage.converge(&base.at(GitCommit::new("base", []))).await;
         }
 
         let (merge, twin) = (self.merge(self.branches.len()), Stage::new(Storage::Model));
@@ -159,6 +185,19 @@ impl History {
         });
         Invariant::UnrelatedPlansStayValid.require(share_loop, || reason.clone())
     }
+}
+
+/// A plan is refused for its commit exactly if a descendant has been applied since.
+fn check_commit(is_superseded: bool, outcome: &Result<(), String>) -> Checked {
+    let is_refused = matches!(outcome, Err(reason) if reason.contains("its descendant"));
+    let invariant = if is_superseded {
+        Invariant::OtherRunsAreRespected
+    } else {
+        Invariant::UnrelatedPlansStayValid
+    };
+    invariant.require(is_refused == is_superseded, || {
+        format!("the plan ends with {outcome:?}, and superseded is {is_superseded}")
+    })
 }
 
 fn only_adds_and_updates(plan: &Plan) -> bool {

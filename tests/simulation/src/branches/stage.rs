@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use pravo_engine::{Engine, Failure, FrontEnd, Plan, PlanOptions};
+use pravo_engine::{Engine, Failure, FrontEnd, GitCommit, Plan, PlanOptions};
 use pravo_model::front_end::{Conversation, Language, Purpose};
 use pravo_specification::{Options, Root};
 use tempfile::TempDir;
@@ -13,6 +13,7 @@ use crate::store::{Disk, Storage};
 
 pub struct Checkout {
     root: Root,
+    commit: Option<GitCommit>,
     _directory: TempDir,
 }
 
@@ -23,8 +24,14 @@ impl Checkout {
         std::fs::write(directory.path().join(name), text).unwrap();
         Self {
             root: Root::load(directory.path(), &Options::default()).expect("the code is valid"),
+            commit: None,
             _directory: directory,
         }
+    }
+
+    pub fn at(self, commit: GitCommit) -> Self {
+        let commit = Some(commit);
+        Self { commit, ..self }
     }
 }
 
@@ -55,7 +62,10 @@ impl Stage {
         let engine = Engine::new(checkout, Arc::new(self.service.clone()));
         let state = self.disk.view().unwrap();
         match engine.plan(&*state, PlanOptions::default()).run().await {
-            Ok(plan) => Some(Plan::decode(&plan.into_bytes().unwrap()).unwrap()),
+            Ok(mut plan) => {
+                plan.set_commit(checkout.commit.clone());
+                Some(Plan::decode(&plan.into_bytes().unwrap()).unwrap())
+            }
             Err(failure) if failure.diagnostics[0].code == "plan.prevent_destroy" => None,
             Err(failure) => panic!("{:?}", failure.diagnostics),
         }

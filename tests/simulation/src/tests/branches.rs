@@ -25,7 +25,9 @@ async fn branches_agree_with_their_merge() {
         "pairs of unrelated additions and updates",
         "replacements applied after other changes",
         "saved plans applied after other changes",
+        "saved plans of reverted commits",
         "saved plans refused",
+        "rollbacks",
     ] {
         let is_short = seeds.end - seeds.start < DEFAULT_SEEDS;
         assert!(

@@ -252,6 +252,7 @@ impl Evaluator {
                     left.push(*branch);
                 }
             }
+            self.keep_failed_default(node, disjunction, &branches, &mut left);
 
             match left.as_slice() {
                 [] => {

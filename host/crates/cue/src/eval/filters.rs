@@ -8,12 +8,15 @@ use smallvec::SmallVec;
 
 use super::evaluator::Evaluator;
 use crate::graph::{
-    BottomId, Bound, Conjunct, Culprit, Datum, DatumId, Disjunct, ErrorCode, Phase, Reason, Run,
-    Scalar, Stop, Target, spans, versions,
+    BottomId, Bound, Conjunct, Culprit, Datum, DatumId, DefaultMode, Disjunct, ErrorCode, Phase,
+    Reason, Run, Scalar, Stop, Target, spans, versions,
 };
 use crate::intern::Label;
 use crate::program::{Declared, Expr, ExprId, Presence, StructId};
-use crate::rules::{Branch, bounds, branches, closedness, errors, structs, unfinished, variants};
+use crate::rules::{
+    Branch, Branches, bounds, branches, closedness, errors, fallbacks, structs, unfinished,
+    variants,
+};
 use crate::{Kinds, Node};
 
 /// A field as a branch declares it.
@@ -118,6 +121,62 @@ impl Evaluator {
             }
             _ => Ok(false),
         }
+    }
+
+    /// Puts a default that was ruled out by a missing key back among the branches that are `left`,
+    /// if those may all be types. In a plan, only a fork can tell whether there is a
+    /// [fallback](crate::rules::fallbacks).
+    pub(super) fn keep_failed_default(
+        &mut self,
+        node: Node,
+        disjunction: Conjunct,
+        all: &[Branch],
+        left: &mut Branches,
+    ) {
+        let kinds = self.graph.node(node).kinds;
+        let may_be_type =
+            |branch: &Branch| fallbacks::may_be_collection_type(&self.graph, branch.expr);
+        if !self.missing.is_active
+            || left.is_empty()
+            || left.len() == all.len()
+            || !kinds.intersects(Kinds::LIST | Kinds::STRUCT)
+            || !left.iter().all(may_be_type)
+        {
+            return;
+        }
+
+        for branch in all.iter().filter(|branch| branch.mode == DefaultMode::Is) {
+            if left.iter().all(|kept| kept.expr != branch.expr)
+                && self.has_failed_lookup(node, branch.expr, disjunction)
+            {
+                left.insert(0, *branch);
+            }
+        }
+    }
+
+    /// Whether a branch or one of its operands is a missing key or index, or refers to one.
+    fn has_failed_lookup(&mut self, node: Node, expr: ExprId, disjunction: Conjunct) -> bool {
+        if expr.is_datum() {
+            return false;
+        }
+        if let Expr::Unify(operands) = self.program.code.expr(expr) {
+            return (0..operands.count).any(|index| {
+                let operand = self.program.code.operand(operands, index);
+                self.has_failed_lookup(node, operand, disjunction)
+            });
+        }
+        if !self.program.code.is_reference(expr) {
+            return false;
+        }
+
+        let resolve = |eval: &mut Self| eval.resolve(expr, disjunction.env, node);
+        let error = match self.untimed(|eval| eval.testing(resolve)) {
+            Ok(Target::Bottom(error)) => error,
+            Ok(Target::Node(target, _)) => self.graph.node(self.graph.deref(target)).bottom,
+            _ => return false,
+        };
+        let data = self.graph.bottom_data(error);
+        data.is_some_and(unfinished::is_failed_lookup)
     }
 
     /// Whether a struct literal gives a field a constant or a type that contradicts the scalar

@@ -160,6 +160,7 @@ impl Evaluator {
         });
         if !survivors.is_empty()
             && let Some((branch, unfinished)) = self.first_unfinished(node, &failed, &survivors)?
+            && unfinished.obstacle != Obstacle::NoFallback
         {
             self.record_unfinished(node, branch, unfinished);
         }
@@ -316,20 +317,13 @@ impl Evaluator {
 
         let mut error = self.report().diagnostic(unfinished.error);
         if let Some(at) = at {
+            // The whole variant may be the lookup that has failed.
+            error.labels.pop_if(|label| label.span == at);
             error = error.at(at, "so this variant cannot be chosen");
         }
-        if error.help.is_empty() {
-            let remedy = match unfinished.obstacle {
-                Obstacle::Template => crate::TEMPLATE_IN_VARIANT_ADVICE,
-                Obstacle::Cycle => "remove the cycle, for example by giving the field a default",
-                Obstacle::Value => "supply or correct the value",
-            };
-            error.help = format!(
-                "{remedy}; if you want another variant, set a field that conflicts with this one"
-            );
-        }
+        add_remedy(&mut error, unfinished.obstacle);
 
-        if unfinished.obstacle == Obstacle::Value {
+        if matches!(unfinished.obstacle, Obstacle::Value | Obstacle::NoFallback) {
             self.missing.completable.insert(self.effects.causes.len());
         }
         let trace = self.record_failure(node, error.clone());
@@ -478,6 +472,25 @@ impl Evaluator {
         self.graph.set(node, Flags::FORCE_SEALED);
         node
     }
+}
+
+/// Says how to repair an unfinished variant. Advice that the error has already is kept.
+fn add_remedy(error: &mut Diagnostic, obstacle: Obstacle) {
+    let remedy = match obstacle {
+        Obstacle::NoFallback => {
+            let advice = "the other variant is only a type, which would count as empty. If the \
+                          value may be missing, write a fallback for it: *(*LOOKUP | []) | TYPE, \
+                          or {} for a struct";
+            error.help = format!("{}\n{advice}", error.help).trim_start().to_owned();
+            return;
+        }
+        _ if !error.help.is_empty() => return,
+        Obstacle::Template => crate::TEMPLATE_IN_VARIANT_ADVICE,
+        Obstacle::Cycle => "remove the cycle, for example by giving the field a default",
+        Obstacle::Value => "supply or correct the value",
+    };
+    error.help =
+        format!("{remedy}; if you want another variant, set a field that conflicts with this one");
 }
 
 /// The branch that was chosen last on the way to a fork.

@@ -17,6 +17,7 @@ pub(crate) mod effects;
 pub(crate) mod embedding;
 pub(crate) mod equality;
 pub(crate) mod errors;
+pub(crate) mod fallbacks;
 pub(crate) mod forks;
 pub(crate) mod opening;
 pub(crate) mod references;

@@ -2,11 +2,11 @@
 //!
 //! CUE drops both. A conflict, a refused field, a failed validator and an absent required field are
 //! ways to choose, and so are a fallback and the end of a recursive type. Any other error says
-//! nothing about which variant is meant.
+//! nothing about which variant is meant. A [mere type](super::fallbacks) is no fallback.
 
-use super::errors;
 use super::requirements::targets;
 use super::variants::contains;
+use super::{errors, fallbacks};
 use crate::graph::{
     BottomData, BottomId, Conjunct, CycleType, DefaultMode, ErrorCode, Flags, Graph, NO_NODE,
     Reason, spans, versions,
@@ -23,6 +23,8 @@ pub(crate) enum Obstacle {
     Cycle,
     /// A value or a key is missing, or an operation has failed.
     Value,
+    /// A lookup or a call has failed in the default, and the other branches are only types.
+    NoFallback,
 }
 
 /// The error that has kept a variant from being evaluated, and its category.
@@ -66,7 +68,8 @@ impl FailedFork<'_> {
         }
 
         found.filter(|found| {
-            self.adds_struct()
+            found.obstacle == Obstacle::NoFallback
+                || self.adds_struct()
                 || self.exhausted.contains_key(&fork)
                 || self.has_failed_lookup_in_element(found.error)
         })
@@ -97,6 +100,14 @@ impl FailedFork<'_> {
         let graph = self.graph;
         let data = self.graph.bottom_data(error)?;
         let template = self.template_around(node);
+        if template.is_none()
+            && let Some(error) = missing_value(graph, error)
+            && self.leaves_only_types(node)
+        {
+            let obstacle = Obstacle::NoFallback;
+            return Some(Unfinished { obstacle, error });
+        }
+
         let obstacle = match &data.reason {
             Reason::Disjunction(parts) => {
                 let inner = self.exhausted.get(&data.node).copied();
@@ -143,6 +154,18 @@ impl FailedFork<'_> {
         let is_choice =
             obstacle == Obstacle::Value && (is_unsuited || self.is_fallback(node, data));
         (!is_choice).then_some(Unfinished { obstacle, error })
+    }
+
+    /// Whether the branch is a default, and no other branch has a value in place of `failed`.
+    fn leaves_only_types(&self, failed: Node) -> bool {
+        if self.mode != DefaultMode::Is || self.survivors.is_empty() {
+            return false;
+        }
+
+        let graph = self.graph;
+        let path = graph.labels_below(graph.deref(self.fork), failed);
+        let mut survivors = self.survivors.iter();
+        survivors.all(|survivor| fallbacks::has_only_type(graph, self.choice, *survivor, &path))
     }
 
     /// Whether the branch has brought in a struct. In `*table.key | {}`, it has not.
@@ -282,6 +305,24 @@ pub(crate) fn is_in_operand(graph: &Graph, expr: ExprId, node: Node, error: &Bot
 /// Whether an error is that of a key that a closed struct lacks, or of an index out of range.
 pub(crate) fn is_failed_lookup(error: &BottomData) -> bool {
     error.code.is_final() && matches!(error.reason, Reason::Undefined(_, whole) if whole != NO_NODE)
+}
+
+/// The failed lookup that an error stands for. A failed call counts too, because a function such as
+/// `list.Concat` does not pass on why an argument has no value.
+///
+/// A field that is declared optional, or a field of `null`, is absent on purpose.
+fn missing_value(graph: &Graph, error: BottomId) -> Option<BottomId> {
+    let data = graph.bottom_data(error)?;
+    match &data.reason {
+        _ if is_cycle(data) => None,
+        Reason::Undefined(_, whole) => (*whole != NO_NODE).then_some(error),
+        Reason::Uncomputable(_) => Some(error),
+        Reason::Disjunction(parts) => {
+            let all = parts.iter().map(|part| missing_value(graph, *part));
+            all.collect::<Option<Vec<_>>>()?.first().copied()
+        }
+        _ => None,
+    }
 }
 
 pub(crate) fn is_cycle(error: &BottomData) -> bool {

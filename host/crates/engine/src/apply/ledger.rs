@@ -15,11 +15,13 @@ use crate::providers::consent::has_unknown_conflicts;
 use crate::providers::instances::stored;
 use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
+use crate::records::commits::AppliedCommit;
 use crate::records::ledger::{AppliedCode, Extent, Ledger, Protected};
 use crate::records::{Handle, LoadRecords, Object, Record};
 
 /// Returns the annotations that add a round to its transaction: the updated ledger, and the prior
-/// objects that an undo could not find in the history. Returns none if the round changes nothing.
+/// objects that an undo could not find in the history. Returns none if the round changes nothing
+/// and has no commit to record.
 ///
 /// `state` does not have the plan's findings yet, and `puts` are the records among those findings.
 ///
@@ -34,7 +36,9 @@ pub(super) fn annotations(
     transaction: TransactionId,
 ) -> Result<Vec<Annotation>, StateError> {
     let content = &plan.content;
-    if content.targets.is_empty()
+    let commit = applied_commit(plan, state, transaction)?;
+    if commit.is_none()
+        && content.targets.is_empty()
         && puts.is_empty()
         && content.removes.is_empty()
         && content.last.is_empty()
@@ -47,6 +51,7 @@ pub(super) fn annotations(
 
     let mut ledger = Ledger::read(state, transaction)?.unwrap_or_default();
     add_code(&mut ledger, plan, state, transaction)?;
+    ledger.commit = ledger.commit.or(commit);
     ledger
         .imported
         .extend(content.imports.iter().map(|(address, _)| address.clone()));
@@ -116,6 +121,26 @@ pub(super) fn annotations(
 
     annotations.push(AnnotationKey::Ledger(transaction).set_json(&ledger));
     Ok(annotations)
+}
+
+/// The commit that a plan applies. A destroy and an import do not make the objects match their
+/// code, so they apply no commit.
+fn applied_commit(
+    plan: &Plan,
+    state: &dyn StateView,
+    transaction: TransactionId,
+) -> Result<Option<AppliedCommit>, StateError> {
+    let content = &plan.content;
+    let Some(commit) = &content.commit else {
+        return Ok(None);
+    };
+    if content.destroy || content.adopts_only {
+        return Ok(None);
+    }
+
+    let remaining = content.remaining.as_ref();
+    let only = remaining.and_then(|remaining| Some(remaining.scope.as_ref()?.addresses()));
+    AppliedCommit::new(commit, only.as_deref(), state, transaction).map(Some)
 }
 
 /// Notes in the ledger which code is applied, and what this round moves and uses. Saved plans are

@@ -8,11 +8,13 @@
 //! | --- | --- |
 //! | Are the code, the variables and the files the same? | `inputs` |
 //! | Which runs came after the plan, and what have they done? | `later_runs` |
+//! | Has a newer commit been applied? | `descendants` |
 //! | What has happened to the records that the plan has loaded? | `records` |
 //! | Is a newer record in the way of a deletion or a create? | `newer` |
 //! | Do the values that have changed matter? | `values` |
 
 mod decision;
+mod descendants;
 mod facts;
 mod inputs;
 mod later_runs;
@@ -114,6 +116,7 @@ fn gather_facts<'p>(
     let puts = content.unsealed_puts(&state.key()).map_err(Failure::of)?;
     let compared = records::compare(content, &puts, state, later.as_ref())?;
 
+    facts.newer_commit = descendants::find(plan, state)?;
     facts.interrupted = [
         content.basis.abandoned.clone(),
         abandoned(state.load_abandoned()?.iter()),

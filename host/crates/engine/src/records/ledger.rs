@@ -5,8 +5,8 @@
 //! stores, before its first change, what it is going to do at each address. It takes the changes
 //! that it has skipped out again. If it is killed, they all count as made.
 //!
-//! For saved plans, it also has a digest of the code, the instances that the changes depend on, and
-//! what the code protects.
+//! For saved plans, it also has a digest of the code, its commit, the instances that the changes
+//! depend on, and what the code protects.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,6 +18,7 @@ use pravo_model::{Address, Value};
 use serde::{Deserialize, Serialize};
 
 use super::Record;
+use super::commits::AppliedCommit;
 
 /// Ledger format 1: JSON in an annotation per transaction. Addresses are those that the records
 /// have after the transaction's moves.
@@ -53,6 +54,9 @@ pub(crate) struct Ledger {
     /// `None` if the apply or its plan comes from an earlier release.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) code: Option<AppliedCode>,
+    /// `None` if the plan does not know its commit, and for a destroy, an import or an undo.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) commit: Option<AppliedCommit>,
 }
 
 /// What a saved plan has to know about the code of a later apply.

@@ -13,12 +13,14 @@
 //! | What has Terraform changed in a synced state? | `foreign_changes` |
 //! | Which of its values are hidden? | `marks` |
 //! | Was a record changed by a step, or only refreshed? | `ledger` |
+//! | Which Git commit has an apply applied? | `commits` |
 //! | Which types become due as time passes? | `renewal` |
 //! | Which attributes has an upgrade of a provider added? | `attributes` |
 //! | How are the outputs of a Terraform project stored? | `outputs`, `untyped` |
 
 pub(crate) mod addresses;
 pub(crate) mod attributes;
+pub(crate) mod commits;
 pub(crate) mod fingerprint;
 pub(crate) mod foreign_changes;
 pub(crate) mod imported;

@@ -2,16 +2,16 @@
 //! or HCL.
 //!
 //! Advice looks at the code of an error and at the source that it points to, never at its wording.
-//! It never decides whether a run fails.
+//! It never decides whether a run fails. Three modules find slips in the syntax that are errors by
+//! themselves: `misspelt_settings`, `self_reference` and `sensitive`.
 
 mod cidr;
 pub(crate) mod credentials;
 mod hcl;
 mod ineffective;
-mod instances;
 mod mentions;
+mod misspelt_settings;
 mod outline;
-mod positions;
 mod references;
 mod self_reference;
 mod sensitive;
@@ -27,10 +27,10 @@ use std::collections::BTreeSet;
 use pravo_diag::{Diagnostic, Label, SourceMap, Span, codes};
 
 pub(crate) use ineffective::misspelt_guards;
-pub(crate) use instances::instance_warnings;
+pub(crate) use misspelt_settings::misspelt_settings;
 use outline::{SourceIndex, WrittenField, words};
 pub(crate) use self_reference::self_references;
-pub(crate) use sensitive::ignored_marks;
+pub(crate) use sensitive::ineffective_marks;
 pub(crate) use syntax::referenced_names;
 pub(crate) use warnings::warnings;
 

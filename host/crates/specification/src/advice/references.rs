@@ -4,10 +4,9 @@ use pravo_cue::syntax::ast::{Expression, File};
 use pravo_diag::{Diagnostic, Span, codes, nearest};
 
 use super::ineffective::own_fields;
-use super::instances::provider;
 use super::outline::SourceIndex;
 use super::site::{NameBinding, SourceSite, default_name, imports};
-use super::syntax::{HOLDERS, Node, identifier, label, selector};
+use super::syntax::{HOLDERS, Node, identifier, label, provider, selector};
 use super::{hides_outer_field, label_from_variable};
 use crate::package::native;
 use crate::requirements::PROVIDERS;

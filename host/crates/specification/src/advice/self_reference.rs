@@ -1,8 +1,8 @@
-//! Warns about `size: size`, which is meant to pass on an outer value, but refers to the field
+//! Refuses `size: size`, which is meant to pass on an outer value, but refers to the field
 //! itself.
 
 use pravo_cue::syntax::ast::{BinaryOperator, Declaration, Expression, Field, File};
-use pravo_diag::{Diagnostic, codes};
+use pravo_diag::{Diagnostic, Severity, codes};
 
 use super::hides_outer_field;
 use super::site::{NameBinding, SourceSite};
@@ -13,15 +13,23 @@ use crate::load::Package;
 /// The most fields of a package whose scopes are searched.
 const MOST_EXAMINED: usize = 200;
 
-pub(crate) fn self_references(packages: &[Package]) -> Vec<Diagnostic> {
-    packages
-        .iter()
-        .flat_map(package_warnings)
-        .take(MOST)
-        .collect()
+/// Finds the fields that refer only to themselves. `packages` are the root and its imports, and
+/// `module` is the path of the root's module.
+///
+/// The user cannot edit another module, so a value that is lost there is only a warning. A provider
+/// instance that is lost is an error everywhere.
+pub(crate) fn self_references(packages: &[Package], module: Option<&str>) -> Vec<Diagnostic> {
+    let mut found = Vec::new();
+    for (index, package) in packages.iter().enumerate() {
+        let is_own = index == 0 || package.is_in_module(module);
+        found.extend(in_package(package, is_own));
+    }
+    found.sort_by_key(|one| !one.is_error());
+    found.truncate(MOST);
+    found
 }
 
-fn package_warnings(package: &Package) -> Vec<Diagnostic> {
+fn in_package(package: &Package, is_own: bool) -> Vec<Diagnostic> {
     let fields = package
         .files
         .iter()
@@ -31,8 +39,18 @@ fn package_warnings(package: &Package) -> Vec<Diagnostic> {
         fields.filter_map(|field| Some((field, operand_named(&field.value, label(field)?)?)));
     suspects
         .take(MOST_EXAMINED)
-        .filter_map(|(field, reference)| warning(&package.files, field, reference))
-        .collect::<Vec<_>>()
+        .filter_map(|(field, reference)| {
+            let mut found = error(&package.files, field, reference)?;
+            if !is_own && !is_named_like_instance(field) {
+                found.severity = Severity::Warning;
+            }
+            Some(found)
+        })
+        .collect()
+}
+
+fn is_named_like_instance(field: &Field) -> bool {
+    label(field).is_some_and(|name| name.starts_with('$'))
 }
 
 /// Finds a reference to `name` that is the whole `value`, or one of its conjuncts, alternatives or
@@ -97,19 +115,24 @@ fn is_embedded_next_to(site: &SourceSite<'_>, field: &Field, name: &str) -> bool
     false
 }
 
-/// The warning for `field`, if its `reference` resolves to the field itself although an outer scope
-/// declares the same name.
-fn warning(files: &[File], field: &Field, reference: &Expression) -> Option<Diagnostic> {
+/// The error for `field`, if its `reference` resolves to the field itself although an outer scope
+/// declares the same name. `$aws: $aws` is an error even if there is no outer `$aws`.
+fn error(files: &[File], field: &Field, reference: &Expression) -> Option<Diagnostic> {
     let name = label(field)?;
     let site = SourceSite::new(files, reference.span())?;
     let bindings = site.bindings(name);
-    let [NameBinding::Fields(inner), outer, ..] = bindings.as_slice() else {
+    let [NameBinding::Fields(inner), outer @ ..] = bindings.as_slice() else {
         return None;
+    };
+    inner.iter().find(|other| other.span == field.span)?;
+
+    let Some(outer) = outer.first() else {
+        let is_alone = inner.len() == 1 && identifier(&field.value).is_some();
+        return (is_alone && is_named_like_instance(field)).then(|| without_outer(field, name));
     };
     if matches!(outer, NameBinding::Fields(_)) && is_embedded_next_to(&site, field, name) {
         return None;
     }
-    inner.iter().find(|other| other.span == field.span)?;
 
     let help = if name.starts_with(['_', '#']) {
         format!("declare `let outer = {name}` outside these braces, and write {name}: outer")
@@ -126,8 +149,19 @@ fn warning(files: &[File], field: &Field, reference: &Expression) -> Option<Diag
     let summary =
         format!("{name} refers to itself, so it does not get the value of the outer {name}");
     Some(
-        Diagnostic::warning(codes::SPECIFICATION_SELF_REFERENCE, summary)
+        Diagnostic::error(codes::SPECIFICATION_SELF_REFERENCE, summary)
             .at(field.label.span(), "")
             .with_help(help),
     )
+}
+
+fn without_outer(field: &Field, name: &str) -> Diagnostic {
+    Diagnostic::error(
+        codes::SPECIFICATION_SELF_REFERENCE,
+        format!("{name} refers to itself, and there is no outer {name}"),
+    )
+    .at(field.label.span(), "")
+    .with_help(format!(
+        "pass a provider instance that you have declared: \"{name}\": INSTANCE"
+    ))
 }

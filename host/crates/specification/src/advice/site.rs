@@ -63,7 +63,7 @@ impl<'a> SourceSite<'a> {
     }
 
     /// The enclosing fields, innermost first.
-    pub(super) fn fields(&self) -> impl Iterator<Item = &'a Field> {
+    pub(crate) fn fields(&self) -> impl Iterator<Item = &'a Field> {
         self.nodes.iter().filter_map(|node| node.field())
     }
 

@@ -185,7 +185,7 @@ pub(crate) fn last_name(reference: &Expression) -> Option<&str> {
     identifier(reference).or_else(|| Some(selector(reference)?.1))
 }
 
-pub(super) fn is_definition(name: &str) -> bool {
+pub(crate) fn is_definition(name: &str) -> bool {
     name.starts_with('#') || name.starts_with("_#")
 }
 
@@ -199,6 +199,14 @@ pub(super) fn conjuncts(expression: &Expression) -> Vec<&Expression> {
             .collect(),
         other => vec![other],
     }
+}
+
+/// The `aws` in a field that is unified with `aws.#Provider`.
+pub(super) fn provider(field: &Field) -> Option<&Expression> {
+    conjuncts(&field.value)
+        .into_iter()
+        .filter_map(selector)
+        .find_map(|(package, name)| (name == "#Provider").then_some(package))
 }
 
 /// Whether a `for` clause of a comprehension declares a name.

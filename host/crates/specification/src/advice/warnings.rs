@@ -3,11 +3,10 @@
 use std::collections::BTreeSet;
 
 use pravo_cue::syntax::ast::{Declaration, Expression, Field, File};
-use pravo_diag::{Diagnostic, SourceMap, Span, nearest};
+use pravo_diag::{Diagnostic, SourceMap, Span};
 
 use super::outline::{SourceIndex, words};
 use crate::literals::{self, members};
-use crate::settings::SETTINGS;
 
 pub(super) const CODE: &str = "specification.habit";
 
@@ -26,11 +25,7 @@ pub(crate) fn warnings(files: &[File], sources: &SourceMap) -> Vec<Diagnostic> {
         });
     let fields: Vec<(String, &Field)> = fields.collect();
 
-    let mut found: Vec<Diagnostic> = fields
-        .iter()
-        .filter_map(|(name, field)| misspelt_settings(name, field))
-        .collect();
-    found.extend(super::ineffective::warnings(files));
+    let mut found = super::ineffective::warnings(files);
     found.extend(terraform_layout(&fields, &outline));
 
     let own: BTreeSet<_> = files
@@ -50,15 +45,6 @@ pub(crate) fn warnings(files: &[File], sources: &SourceMap) -> Vec<Diagnostic> {
 
     found.truncate(MOST);
     found
-}
-
-/// Warns about a field whose name is almost `$settings`, such as `$setting`.
-fn misspelt_settings(name: &str, field: &Field) -> Option<Diagnostic> {
-    if name == SETTINGS {
-        return None;
-    }
-    nearest(name.strip_prefix('$')?, ["settings"])?;
-    Some(ordinary_field(name, field, SETTINGS))
 }
 
 /// The warning for a field whose name is almost that of a meta field.

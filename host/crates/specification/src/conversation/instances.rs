@@ -105,6 +105,11 @@ impl InstanceQueue {
         self.emitted.insert(id, instance);
     }
 
+    /// Whether an instance comes from CUE, rather than from a Terraform module.
+    pub(super) fn has_emitted(&self, id: InstanceId) -> bool {
+        self.emitted.contains_key(&id)
+    }
+
     pub(super) fn wake_all(&mut self) {
         self.waiting.wake_all();
     }

@@ -49,6 +49,7 @@ mod template;
 #[cfg(test)]
 mod tests;
 mod unfinished;
+mod unsupplied_instances;
 mod values;
 mod walk;
 
@@ -73,6 +74,7 @@ use self::mounts::{ConversationParts, Mounts};
 use self::output::WantedOutputs;
 pub(crate) use self::preview::{PreviewConversation, evaluate_package};
 use self::questions::QuestionRouter;
+use self::unsupplied_instances::UnsuppliedInstances;
 pub use self::values::Values;
 use self::walk::Walk;
 use crate::evaluator::{NO_SPAN, RootEvaluator};
@@ -106,6 +108,7 @@ pub(crate) struct CueConversation {
     walk: Walk,
     ignored: IgnoredAttributes,
     instances: InstanceQueue,
+    unsupplied: UnsuppliedInstances,
     bodies: BodyQueue,
     questions: QuestionRouter,
     mounts: Mounts,
@@ -115,6 +118,8 @@ pub(crate) struct CueConversation {
     /// The engine may advance a conversation that is done, which must not repeat the warnings.
     has_examined_tests: bool,
     has_checked_definitions: bool,
+    /// Whether it reports what a plan would refuse, although its purpose is only to inspect.
+    is_validation: bool,
 }
 
 impl CueConversation {
@@ -143,12 +148,14 @@ impl CueConversation {
             root,
             ignored: IgnoredAttributes::default(),
             instances: InstanceQueue::default(),
+            unsupplied: UnsuppliedInstances::default(),
             bodies: BodyQueue::default(),
             questions: QuestionRouter::default(),
             mounts: Mounts::default(),
             outputs: WantedOutputs::default(),
             has_examined_tests: false,
             has_checked_definitions: false,
+            is_validation: false,
         }
     }
 
@@ -159,6 +166,21 @@ impl CueConversation {
         self.ignored.has_output = !purpose.outputs.is_empty();
         self.cx.purpose = purpose.clone();
         Ok(())
+    }
+
+    pub(crate) fn set_validation(&mut self) {
+        self.is_validation = true;
+    }
+
+    /// Refuses the provider instances that nobody supplies. An apply has the code that its plan has
+    /// checked, and other commands create nothing with those instances.
+    fn check_instances(&mut self) {
+        let is_plan = self.cx.uses_values() && !self.cx.purpose.is_apply;
+        if is_plan || self.is_validation {
+            let packages = &self.root.packages;
+            let errors = self.unsupplied.check(&self.cx, packages, &self.instances);
+            self.cx.errors.extend(errors);
+        }
     }
 
     /// Runs turns until the batch is full or nothing can be done without an answer. Returns true if
@@ -343,6 +365,7 @@ impl Conversation for CueConversation {
         let more = more || session.raised() != raised;
         let done = done && !more;
 
+        self.check_instances();
         self.mounts.check_addresses(&mut self.cx);
         if done {
             self.finish();

@@ -37,10 +37,7 @@ pub(crate) fn warnings(
     let Some((root, imported)) = packages.split_first() else {
         return Vec::new();
     };
-    let is_in_module = |package: &&Package| {
-        let rest = module.and_then(|module| package.import_path.strip_prefix(module));
-        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['/', ':', '@']))
-    };
+    let is_in_module = |package: &&Package| package.is_in_module(module);
     let own = files(imported.iter().filter(is_in_module).chain([root]));
     let written = files(packages);
     let mut found = search::dead_tests(program, &files([root]), &own, &written);

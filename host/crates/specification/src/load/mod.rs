@@ -100,6 +100,12 @@ pub struct Package {
 }
 
 impl Package {
+    /// Whether it belongs to the module with this path, which has no version.
+    pub(crate) fn is_in_module(&self, module: Option<&str>) -> bool {
+        let rest = module.and_then(|module| self.import_path.strip_prefix(module));
+        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['/', ':', '@']))
+    }
+
     /// The first line of a file that is generated for this package.
     pub(crate) fn clause(&self) -> String {
         if self.name.is_empty() {

@@ -25,7 +25,7 @@ use pravo_model::plan::PlanDocument;
 use pravo_model::policy::{Circumstances, Policy, Verdict};
 
 use self::judge::{Findings, Judge};
-use crate::advice::{ignored_marks, referenced_names};
+use crate::advice::{ineffective_marks, referenced_names};
 use crate::evaluator::RootEvaluator;
 use crate::imports::policy_imports;
 use crate::load::{Package, Reader, TagUsage, Tags};
@@ -87,10 +87,10 @@ impl CuePolicy {
         let packages = || imported.iter().chain([&package]);
         reader.refuse_empty_embeds(packages())?;
         let mut warnings = actions::check(&package, &imported);
+        warnings.extend(ineffective_marks(packages(), reader.sources_mut()));
         if warnings.iter().any(Diagnostic::is_error) {
             return Err(warnings);
         }
-        warnings.extend(ignored_marks(packages(), reader.sources()));
         warnings.extend(tags::misspelt(reader));
         Ok(Self {
             referenced: referenced_names(packages().flat_map(|package| package.files.iter())),

@@ -272,28 +272,49 @@ impl Root {
             crate::kubernetes::differences(self.reader.embedded(), files, self.sources());
         [
             crate::advice::warnings(&self.root.files, self.sources()),
-            crate::advice::ignored_marks(self.own.iter(), self.sources()),
-            self.instance_warnings(),
             differences,
             self.terraform_warnings(),
         ]
         .concat()
     }
 
-    /// The warnings about instances and values that are not passed on, which may explain a failure.
-    #[doc(hidden)]
-    pub fn instance_warnings(&self) -> Vec<Diagnostic> {
-        [
-            self.self_references(),
-            crate::advice::instance_warnings(&self.root.files, &self.own, self.sources()),
-        ]
-        .concat()
+    /// The fields that refer only to themselves. Except in other modules, these are errors.
+    pub fn self_references(&self) -> Vec<Diagnostic> {
+        let module = self.reader.module().map(|module| module.path.as_str());
+        crate::advice::self_references(&self.own, module)
     }
 
-    /// The warnings about fields that refer only to themselves.
-    #[doc(hidden)]
-    pub fn self_references(&self) -> Vec<Diagnostic> {
-        crate::advice::self_references(&self.own)
+    /// Checks that every `@sensitive()` hides something. Any later message could show a secret whose
+    /// mark has no effect.
+    ///
+    /// # Errors
+    /// Fails if a mark is misplaced or misspelt.
+    pub fn check_marks(&self) -> Result<(), Rejected> {
+        let mut sources = self.sources().clone();
+        let diagnostics = crate::advice::ineffective_marks(self.own.iter(), &mut sources);
+        if diagnostics.is_empty() {
+            return Ok(());
+        }
+        Err(Rejected {
+            diagnostics,
+            sources,
+        })
+    }
+
+    /// Checks for the slips that no command may pass over, because they would show a secret or
+    /// select the wrong state.
+    ///
+    /// # Errors
+    /// Fails if `$settings` is misspelt, and as [`Root::check_marks`].
+    pub fn check_marks_and_settings(&self) -> Result<(), Rejected> {
+        self.check_marks()?;
+        match crate::advice::misspelt_settings(&self.root.files) {
+            Some(error) => Err(Rejected {
+                diagnostics: vec![error],
+                sources: self.sources().clone(),
+            }),
+            None => Ok(()),
+        }
     }
 
     /// Treats required attributes like computed ones, so that a resource with nothing but `$import`
@@ -478,7 +499,9 @@ impl Root {
             is_validation: true,
             ..terraform
         });
-        with_purpose(self.conversation_of(terraform, schemas, None)?.0, purpose)
+        let (mut conversation, _) = self.conversation_of(terraform, schemas, None)?;
+        conversation.set_validation();
+        with_purpose(conversation, purpose)
     }
 
     /// Like [`Root::converse`]. Of the project, only an entry of the console is evaluated.

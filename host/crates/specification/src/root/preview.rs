@@ -95,6 +95,7 @@ impl Root {
             ..terraform
         });
         let (mut inner, _) = self.conversation_of(terraform, schemas, None)?;
+        inner.set_validation();
         inner.set_purpose(purpose).map_err(|diagnostics| Rejected {
             diagnostics,
             sources: inner.sources().clone(),

@@ -9,7 +9,7 @@ use std::fs::{self, DirBuilder, OpenOptions};
 use std::io::{self, ErrorKind, Write as _};
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Component, Path, PathBuf};
-use std::process::{Output, Stdio};
+use std::process::Output;
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap};
@@ -230,10 +230,7 @@ impl GitIgnore {
     }
 
     fn git(&self, directory: &Path, arguments: &[&str]) -> io::Result<Output> {
-        let mut git = self.environment.command("git");
-        // The repository's configuration could name any program as a monitor.
-        git.args(["-c", "core.fsmonitor=false"]).args(arguments);
-        git.current_dir(directory).stdin(Stdio::null()).output()
+        super::git::run(&self.environment, directory, arguments)
     }
 }
 

@@ -2,6 +2,7 @@
 
 pub(crate) mod backend;
 mod encryption;
+mod git;
 pub(crate) mod gitignore;
 pub(crate) mod modules;
 pub(crate) mod operator;

@@ -9,6 +9,7 @@ use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
 use async_trait::async_trait;
+use pravo_diag::Diagnostic;
 use pravo_engine::Plan;
 use pravo_model::plan::Summary;
 use pravo_model::specification::Input;
@@ -197,6 +198,7 @@ impl RootApply<'_> {
         match review.status {
             _ if !review.held_back_for.is_empty() => return Some(RootResult::held_back(review)),
             RootStatus::Unchanged if !has_new_inputs && !review.records_something => {
+                self.record_commit();
                 return Some(self.result(RootOutcome::Unchanged));
             }
             RootStatus::Failed if review.plan.is_none() => {
@@ -225,6 +227,22 @@ impl RootApply<'_> {
         RootResult::new(self.review, outcome)
     }
 
+    /// Records the commit of a root that is otherwise left alone. A failure is only a warning,
+    /// because a colleague who holds the lock of that root must not stop the roots that change.
+    fn record_commit(&self) {
+        let Some(commit) = &self.review.unrecorded_commit else {
+            return;
+        };
+        let name = &self.review.name;
+        let loader = match self.repository.loader_of(self.index) {
+            Ok(loader) => self.observer.connect(name, loader),
+            Err(error) => return self.observer.applied(name, Err(&error)),
+        };
+        if let Err(error) = wait_for(async { loader.open()?.record_commit(commit).await }) {
+            loader.warn(&[commit_warning(name, &error)]);
+        }
+    }
+
     /// Locks the root, plans it again with the real outputs of the roots that it reads, and applies
     /// that plan if the review covers it or the user approves it. The lock is held from the new
     /// plan until the end. An `Err` has not been shown to the observer yet, because the caller may
@@ -238,6 +256,11 @@ impl RootApply<'_> {
             Some(saved) if self.is_saved() => loader.open_for_plan(saved).await?,
             _ => loader.open_with(self.plan.is_destroy)?,
         };
+
+        // The job that applies a saved plan may have less of the history than the job that made it.
+        if let Some(commit) = reviewed.as_ref().and_then(Plan::commit) {
+            workspace.commit.get_or_init(|| Some(commit.clone()));
+        }
 
         let pending = workspace.lock()?.plan(&self.plan.options).await?;
         let plan = pending.plan();
@@ -317,6 +340,7 @@ impl RootApply<'_> {
         if let Some(provenance) = reviewed.provenance() {
             provenance.check_state(&*view, &provenance::place(workspace))?;
         }
+        reviewed.check_commit(&*view)?;
         let operation = if self.plan.is_destroy {
             Operation::Destroy
         } else {
@@ -365,6 +389,16 @@ impl Reviewer for RootApply<'_> {
             None => false,
         }
     }
+}
+
+fn commit_warning(root: &str, error: &Error) -> Diagnostic {
+    let reason = error.diagnostics.first().map(|first| first.summary.clone());
+    Diagnostic::warning(
+        "apply.commit",
+        format!("the commit could not be recorded in {root}, so its older saved plans stay valid"),
+    )
+    .with_detail(reason.unwrap_or_default())
+    .with_help("apply again, or discard the saved plans of earlier commits")
 }
 
 /// Describes the files and variables that differ between two plans of a root.

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, codes};
-use pravo_engine::Plan;
+use pravo_engine::{GitCommit, Plan};
 use pravo_model::plan::Summary;
 use serde::{Deserialize, Serialize};
 
@@ -69,6 +69,9 @@ pub struct RootReview {
     /// Whether an apply has something to record although nothing changes, such as a refresh.
     #[serde(skip)]
     pub(super) records_something: bool,
+    /// For a root without changes, the commit that an apply still has to record.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) unrecorded_commit: Option<GitCommit>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -204,6 +207,10 @@ impl Repository {
         let mut review = self.new_review(index);
         let kept = planned.and_then(|(workspace, plan)| {
             review.plan = keep(&workspace, &plan, request.keeping)?;
+            let applies_code = request.keeping != PlanKeeping::Nothing && !workspace.is_destroy;
+            if applies_code && plan.is_empty() {
+                review.unrecorded_commit = workspace.unrecorded_commit()?;
+            }
             Ok((planned_outputs(&workspace, plan.inner()), plan))
         });
         let (outputs, plan) = match kept {

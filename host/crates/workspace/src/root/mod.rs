@@ -111,6 +111,7 @@ impl UnlinkedRoot {
         if let Some((addresses, tree)) = loader.terraform_addresses.zip(root.project()) {
             addresses.add_project(tree);
         }
+        root.check_marks_and_settings()?;
         let variables = loader.set_variables(&mut root, &[])?;
         let providers = ProviderSet::of(loader, &root)?;
         let root_settings = root.root_settings(&|package| providers.schema(package))?;
@@ -285,19 +286,27 @@ impl LoadedRoot {
         [self.root.warnings(), self.variables.warnings.clone()].concat()
     }
 
-    /// Starts [`LoadedRoot::warnings`] on another thread, since it searches all of the syntax.
-    /// The function that is returned waits for them.
-    pub(crate) fn warnings_in_background(&self) -> impl FnOnce() -> Vec<Diagnostic> {
+    /// The fields that refer only to themselves, without those at which one of the `errors` already
+    /// points. The advice for such an error says the same.
+    pub(crate) fn self_references_besides(&self, errors: &[Diagnostic]) -> Vec<Diagnostic> {
+        let mut found = self.root.self_references();
+        found.retain(|one| errors.iter().all(|error| error.labels != one.labels));
+        found
+    }
+
+    /// Looks for self-references and [`LoadedRoot::warnings`] on another thread, since that searches
+    /// all of the syntax. The function that is returned waits for them.
+    pub(crate) fn findings_in_background(&self) -> impl FnOnce() -> Vec<Diagnostic> {
         let root = Arc::clone(&self.root);
         let of_variables = self.variables.warnings.clone();
         let search = std::thread::Builder::new()
             .stack_size(STACK)
-            .spawn(move || [root.warnings(), of_variables].concat());
+            .spawn(move || [root.self_references(), root.warnings(), of_variables].concat());
         move || {
             search
                 .ok()
                 .and_then(|search| search.join().ok())
-                .unwrap_or_else(|| self.warnings())
+                .unwrap_or_else(|| [self.root.self_references(), self.warnings()].concat())
         }
     }
 
@@ -320,22 +329,31 @@ impl LoadedRoot {
         );
         let Validation {
             mut conversation,
-            warnings,
+            mut warnings,
             ..
-        } = evaluation
-            .validate()
-            .await
-            .map_err(|failure| self.with_sources(failure))?;
+        } = evaluation.validate().await.map_err(|mut failure| {
+            let slips = self.self_references_besides(&failure.diagnostics);
+            failure.diagnostics.extend(slips);
+            self.with_sources(failure)
+        })?;
 
-        let incomplete = match conversation.outputs() {
+        let mut errors = match conversation.outputs() {
             Some(outputs) if must_be_concrete => outputs.not_concrete(),
             _ => Vec::new(),
         };
+        for slip in self.self_references_besides(&errors) {
+            if slip.is_error() {
+                errors.push(slip);
+            } else {
+                warnings.push(slip);
+            }
+        }
+
         let sources = conversation.sources().clone();
-        if incomplete.is_empty() {
+        if errors.is_empty() {
             Ok((warnings, sources))
         } else {
-            Err(Error::new(incomplete, sources))
+            Err(Error::new(errors, sources))
         }
     }
 

@@ -61,6 +61,7 @@ impl Loader {
 
     /// Evaluates `$settings`, with the providers' schemas if they are installed.
     pub(crate) fn written_settings(&self, root: &Root) -> Result<RootSettings, Error> {
+        root.check_marks_and_settings()?;
         let settings = match ProviderSet::of(self, root) {
             Ok(providers) => root.root_settings(&|package| providers.schema(package))?,
             Err(_) => root.root_settings(&|_| Ok(Arc::default()))?,

@@ -50,6 +50,8 @@ pub struct Workspace {
     pub(crate) recalled_at: OnceLock<Option<u64>>,
     /// The outputs of the project as the last apply has left them, until they are asked for.
     pub(crate) applied_outputs: Mutex<Option<Option<Output>>>,
+    /// See [`Workspace::commit`].
+    pub(crate) commit: OnceLock<Option<pravo_engine::GitCommit>>,
 }
 
 impl Loader {
@@ -108,6 +110,7 @@ impl Loader {
             is_destroy,
             recalled_at: OnceLock::new(),
             applied_outputs: Mutex::default(),
+            commit: OnceLock::new(),
         })
     }
 }
@@ -121,6 +124,13 @@ fn lock_file_hash(directory: &Path) -> String {
 }
 
 impl Workspace {
+    /// The commit that its plans are made from. Git is asked at most once, and only for a plan that
+    /// is saved or applied.
+    pub(crate) fn commit(&self) -> Option<pravo_engine::GitCommit> {
+        let commit = self.commit.get_or_init(|| self.loader.checked_out_commit());
+        commit.clone()
+    }
+
     /// Evaluates a field, or the whole specification, against the state. This is `pravo output`.
     /// The outputs of a Terraform project are those that the last apply has stored.
     ///

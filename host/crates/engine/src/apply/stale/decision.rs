@@ -4,7 +4,8 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 
 use super::facts::{
-    BodyComparison, Collision, LaterRun, LoadedRecord, PlannedChanges, RunSource, StalenessFacts,
+    BodyComparison, Collision, LaterRun, LoadedRecord, NewerCommit, PlannedChanges, RunSource,
+    StalenessFacts,
 };
 use crate::plan::{Need, parent, stale};
 
@@ -25,6 +26,10 @@ pub(super) enum StaleReason {
     Mismatch(Box<Diagnostic>),
     #[error("the history of the runs that came after it has been pruned")]
     Pruned,
+    #[error(
+        "it is for commit {0}, and its descendant {1} has been applied since (transaction {2})"
+    )]
+    Superseded(String, String, u64),
     #[error("transaction {0} has changed the state since, and $settings.strict_plans is set")]
     Strict(u64),
     #[error("the record of {0} is gone")]
@@ -70,7 +75,9 @@ pub(super) fn decide(facts: &StalenessFacts) -> Staleness {
     let in_any_run = |rule: fn(&PlannedChanges, &LaterRun) -> Option<StaleReason>| {
         facts.runs.iter().find_map(|run| rule(&facts.changes, run))
     };
-    let reason = any_change(facts)
+    let superseded = facts.newer_commit.as_ref().map(newer_commit);
+    let reason = superseded
+        .or_else(|| any_change(facts))
         .or_else(|| facts.records.iter().find_map(unmet_need))
         .or_else(|| interruption(facts))
         .or_else(|| facts.collision.clone().map(StaleReason::Collision))
@@ -101,6 +108,19 @@ pub(super) fn decide(facts: &StalenessFacts) -> Staleness {
 
 fn applies_other_code(run: &LaterRun) -> bool {
     run.source == RunSource::OtherCode && !run.is_empty
+}
+
+/// A plan is stale if a descendant of its commit has been applied, even without any change. That
+/// commit may be the revert of what the plan does.
+pub(super) fn newer_commit(newer: &NewerCommit) -> StaleReason {
+    match newer {
+        NewerCommit::Applied {
+            planned,
+            descendant,
+            transaction,
+        } => StaleReason::Superseded(planned.clone(), descendant.clone(), *transaction),
+        NewerCommit::Pruned => StaleReason::Pruned,
+    }
 }
 
 /// With `strict_plans`, any later run that has changed something makes the plan stale, as in
@@ -208,6 +228,10 @@ impl StaleReason {
     pub(super) fn into_error(self) -> Diagnostic {
         match self {
             Self::Mismatch(error) => *error,
+            Self::Superseded(..) => stale(&self.to_string()).with_help(
+                "discard this plan, and plan the latest commit if anything is left to do; to roll \
+                 back on purpose, create a new plan of the older commit",
+            ),
             // A new plan of the same code would revert the other runs.
             reason => stale(&reason.to_string()).with_help(
                 "bring the code up to date with what has been applied, and create a new plan",

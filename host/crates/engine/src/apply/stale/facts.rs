@@ -19,6 +19,7 @@ pub(super) struct StalenessFacts {
     pub(super) runs: Vec<LaterRun>,
     /// Whether some of the later transactions are no longer in the history.
     pub(super) is_pruned: bool,
+    pub(super) newer_commit: Option<NewerCommit>,
     /// The records that the plan has loaded.
     pub(super) records: Vec<LoadedRecord>,
     /// The interrupted changes with their transactions, at the time of the plan and now.
@@ -60,6 +61,17 @@ pub(super) struct LaterRun {
     pub(super) used: BTreeMap<Address, Address>,
     /// The resources with `prevent_destroy` in its code.
     pub(super) protected: BTreeSet<Address>,
+}
+
+/// An apply since the plan whose commit descends from the plan's commit.
+pub(super) enum NewerCommit {
+    Applied {
+        planned: String,
+        descendant: String,
+        transaction: u64,
+    },
+    /// Another commit has been applied, and its ancestors are no longer in the history.
+    Pruned,
 }
 
 /// Where the changes of a run come from.

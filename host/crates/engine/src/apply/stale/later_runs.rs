@@ -22,41 +22,47 @@ pub(super) struct LaterRuns {
     pub(super) records: Vec<Record>,
 }
 
+/// The last transaction that a plan has seen all of. `None` for a further round of an apply, which
+/// is planned under the lock, and for an unsaved plan that does not name its last transaction.
+pub(super) fn last_seen_whole(
+    content: &Content,
+    state: &dyn StateView,
+) -> Result<Option<u64>, StateError> {
+    let basis = &content.basis;
+    let planned = basis.transaction.map(|transaction| transaction.0);
+    let planned = match planned.or(content.saved().map(|saved| saved.transaction())) {
+        Some(planned) if !content.follows => planned,
+        _ => return Ok(None),
+    };
+
+    // A transaction that has ended since was still writing when the plan was made.
+    let has_ended = |run: &TransactionRecord| run.id == planned && run.ended.is_some();
+    if basis.was_open && state.transactions()?.iter().any(has_ended) {
+        return Ok(Some(planned.saturating_sub(1)));
+    }
+    Ok(Some(planned))
+}
+
 impl LaterRuns {
     /// Reads the transactions that came after the plan. Returns `None` if there are none.
     ///
-    /// It also returns `None` for a further round of an apply, and for an unsaved plan that does
-    /// not name its last transaction. `is_pruned` is set if the history has a gap after the plan,
-    /// which makes the plan stale.
+    /// It also returns `None` if [`last_seen_whole`] does. `is_pruned` is set if the history has a
+    /// gap after the plan, which makes the plan stale.
     pub(super) fn read(
         content: &Content,
         state: &dyn StateView,
     ) -> Result<Option<Self>, StateError> {
-        let basis = &content.basis;
-        // A further round is planned under the lock.
-        let planned = basis.transaction.map(|transaction| transaction.0);
-        let planned = planned.or(content.saved().map(|saved| saved.transaction()));
-        let mut planned = match planned {
-            Some(planned) if !content.follows => planned,
-            _ => return Ok(None),
+        let Some(planned) = last_seen_whole(content, state)? else {
+            return Ok(None);
         };
-        if !basis.was_open
-            && state
-                .last_transaction()?
-                .is_none_or(|last| last.id <= planned)
+        if state
+            .last_transaction()?
+            .is_none_or(|last| last.id <= planned)
         {
             return Ok(None);
         }
 
         let mut runs = state.transactions()?;
-        // A transaction that has ended since was still writing when the plan was made.
-        if basis.was_open
-            && runs
-                .iter()
-                .any(|run| run.id == planned && run.ended.is_some())
-        {
-            planned = planned.saturating_sub(1);
-        }
         runs.retain(|run| run.id > planned);
         let Some(first) = runs.first() else {
             return Ok(None);

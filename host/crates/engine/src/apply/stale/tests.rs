@@ -4,7 +4,8 @@ use pravo_model::Address;
 
 use super::decision::{Staleness, decide};
 use super::facts::{
-    BodyComparison, Collision, LaterRun, LoadedRecord, RecordNow, RunSource, StalenessFacts,
+    BodyComparison, Collision, LaterRun, LoadedRecord, NewerCommit, RecordNow, RunSource,
+    StalenessFacts,
 };
 use crate::plan::{Need, stale};
 
@@ -151,7 +152,9 @@ fn loaded_records() {
 fn other_facts() {
     type Edit = fn(&mut StalenessFacts);
     #[rustfmt::skip]
-    let rows: [(Edit, &str); 11] = [
+    let rows: [(Edit, &str); 13] = [
+        (|facts| facts.newer_commit = Some(NewerCommit::Applied { planned: "a".into(), descendant: "b".into(), transaction: 2 }), "Superseded"),
+        (|facts| facts.newer_commit = Some(NewerCommit::Pruned), "Pruned"),
         (|facts| facts.mismatch = Some(stale("main.cue changed")), "Mismatch"),
         (|facts| facts.is_pruned = true, "Pruned"),
         (|facts| facts.interrupted[0].push((at("a"), 1)), "Resolved"),

@@ -30,6 +30,7 @@ use crate::providers::known_config::KnownConfig;
 use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::records::addresses::AddressChanges;
+use crate::records::commits::GitCommit;
 use crate::records::fingerprint::digest;
 use crate::records::foreign_changes::ForeignChanges;
 use crate::records::input_files::FileLists;
@@ -157,6 +158,17 @@ impl Plan {
     #[doc(hidden)]
     pub fn set_provenance(&mut self, provenance: Provenance) {
         self.content.provenance = Some(provenance);
+    }
+
+    /// The Git commit that was checked out when it was made, if that is known.
+    pub fn commit(&self) -> Option<&GitCommit> {
+        self.content.commit.as_ref()
+    }
+
+    /// Makes the plan stale once a descendant of `commit` has been applied, and lets its own apply
+    /// do the same to older plans.
+    pub fn set_commit(&mut self, commit: Option<GitCommit>) {
+        self.content.commit = commit;
     }
 
     /// The record of what the providers did while a saved plan was made. The engine only carries
@@ -441,6 +453,9 @@ pub(crate) struct Content {
     /// The changes of Terraform whose effects the plan has read.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) checked_changes: Vec<ForeignChanges>,
+    /// See [`Plan::commit`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) commit: Option<GitCommit>,
     /// See [`Plan::activity`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) activity: Option<String>,

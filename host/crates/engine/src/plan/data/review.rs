@@ -79,9 +79,13 @@ impl Plan {
             }
 
             let ledger = Ledger::read(state, TransactionId(transaction.id))?;
-            let is_harmless = ledger.and_then(|ledger| ledger.code).is_some_and(|code| {
-                let is_attempt = code.digest == own_code && transaction.command == command;
-                is_attempt || (code.is_empty && !self.destroys_something())
+            let is_harmless = ledger.is_some_and(|ledger| match ledger.code {
+                Some(code) => {
+                    let is_attempt = code.digest == own_code && transaction.command == command;
+                    is_attempt || (code.is_empty && !self.destroys_something())
+                }
+                // The transaction has only recorded a commit. `Plan::check_commit` looks at that.
+                None => ledger.commit.is_some(),
             });
             if !is_harmless {
                 return Ok(Some(transaction.id));

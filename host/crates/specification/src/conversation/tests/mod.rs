@@ -6,6 +6,7 @@ mod dead_tests;
 mod definitions;
 mod edges;
 mod existence;
+mod fallbacks;
 mod feedback;
 mod finality;
 mod ignored;

@@ -231,8 +231,8 @@ impl Preview {
         let result = if is_root {
             validate(&loader.with_providers(Arc::new(SchemasOnly(schemas))), root).await
         } else {
-            let values = root.preview_as_package(&|package| schemas.schema(package));
-            values
+            root.check_marks()
+                .and_then(|()| root.preview_as_package(&|package| schemas.schema(package)))
                 .map(|values| Checked {
                     diagnostics: root.self_references(),
                     sources: root.sources().clone(),
@@ -333,6 +333,8 @@ async fn validate(loader: &Loader, root: Root) -> Result<Checked, Error> {
         },
         Err(failure) => loaded.with_sources(failure).into(),
     };
+    let slips = loaded.self_references_besides(&checked.diagnostics);
+    checked.diagnostics.extend(slips);
     checked.diagnostics.extend(loaded.warnings());
     Ok(checked)
 }

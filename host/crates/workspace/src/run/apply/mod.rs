@@ -7,6 +7,7 @@
 mod publisher;
 mod publishing;
 mod rounds;
+mod unchanged;
 mod undo;
 mod undone_outputs;
 

@@ -179,7 +179,7 @@ impl Workspace {
         }
         let running_apply = self.running_apply(&*view)?;
 
-        let root_warnings = self.loaded.warnings_in_background();
+        let root_findings = self.loaded.findings_in_background();
         let front_end = self.loaded.front_end();
         let run = self
             .engine(&front_end)
@@ -213,6 +213,7 @@ impl Workspace {
         })?;
 
         // The engine has succeeded. These checks may still refuse the plan.
+        let root_warnings = self.refuse_slips(root_findings())?;
         plan.document.warnings.retain(&mut is_wanted);
         self.spell_moved_blocks(&mut plan.document.warnings, &*view)?;
         unmounted::check(self.root(), &*view, &plan.document)?;
@@ -237,7 +238,7 @@ impl Workspace {
             .warnings
             .extend(self.roots.warnings.iter().cloned());
         plan.document.warnings.extend(
-            root_warnings()
+            root_warnings
                 .into_iter()
                 .chain(state_warnings)
                 .chain(running_apply),
@@ -258,6 +259,9 @@ impl Workspace {
             self.root(),
         );
 
+        if intended_use == PlanUse::Apply {
+            plan.set_commit(self.commit());
+        }
         plan.set_login_inputs(provenance::login_inputs(self, &plan));
         plan.set_provenance(provenance::of(self, &*view, &plan)?);
         let refusals = self.refusals(plan.document.warnings.iter().chain(&plan.blocked));
@@ -265,17 +269,20 @@ impl Workspace {
         Ok(CheckedPlan::new(plan, policies, Some(&*view)))
     }
 
-    /// Adds the warnings, refusals and advice that may explain why the engine could not plan.
+    /// Fails if the `findings` about the root's files include errors, and returns the warnings
+    /// otherwise. A destroy does not depend on the values that such a slip loses.
+    fn refuse_slips(&self, findings: Vec<Diagnostic>) -> Result<Vec<Diagnostic>, Error> {
+        let (errors, warnings): (Vec<_>, Vec<_>) =
+            findings.into_iter().partition(Diagnostic::is_error);
+        if errors.is_empty() || self.is_destroy {
+            return Ok(warnings);
+        }
+        Err(Error::new(errors, self.root().sources().clone()))
+    }
+
+    /// Adds the slips, warnings, refusals and advice that may explain why the engine could not plan.
     fn explain_failure(&self, mut failure: pravo_engine::Failure) -> Error {
-        let mut unpassed = self.root().instance_warnings();
-        // The advice for an error in the same place already says it.
-        unpassed.retain(|warning| {
-            warning.code != codes::SPECIFICATION_SELF_REFERENCE
-                || failure
-                    .diagnostics
-                    .iter()
-                    .all(|error| error.labels != warning.labels)
-        });
+        let unpassed = self.loaded.self_references_besides(&failure.diagnostics);
         failure.diagnostics.extend(
             self.roots
                 .warnings

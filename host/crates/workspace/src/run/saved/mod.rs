@@ -88,6 +88,7 @@ impl Workspace {
             .plan
             .without_secrets(self.providers(), &*view)
             .map_err(Error::of)?;
+        plan.set_commit(self.commit());
         plan.set_activity(self.activity_of_plan());
         plan.set_provider_changes(self.provider_changes(&*view)?);
         drop(view);

@@ -1,0 +1,103 @@
+//! Runs Git in the root's checkout, and reads the commit that is checked out.
+//!
+//! Git is never started for a pull request, whose checkout could configure it.
+
+use std::io;
+use std::path::Path;
+use std::process::{Output, Stdio};
+
+use pravo_engine::GitCommit;
+use pravo_files::Environment;
+
+use crate::Loader;
+
+/// Runs Git in a directory of a trusted checkout.
+pub(super) fn run(
+    environment: &Environment,
+    directory: &Path,
+    arguments: &[&str],
+) -> io::Result<Output> {
+    let mut git = environment.command("git");
+    // The repository's configuration could name any program as a monitor.
+    git.args(["-c", "core.fsmonitor=false"]).args(arguments);
+    // A partial clone would otherwise ask its server for missing objects.
+    git.env("GIT_NO_LAZY_FETCH", "1");
+    git.current_dir(directory).stdin(Stdio::null()).output()
+}
+
+impl Loader {
+    /// The commit that is checked out, whether or not files have been edited since. `None` outside
+    /// a repository, before its first commit, for a pull request and for a test.
+    ///
+    /// If Git fails, that is reported in a note. The other rules for stale plans still hold.
+    pub(crate) fn checked_out_commit(&self) -> Option<GitCommit> {
+        if self.guard().is_some() || self.purpose.is_test() || !is_in_repository(self.directory()) {
+            return None;
+        }
+
+        let count = format!("--max-count={}", GitCommit::MOST_ANCESTORS);
+        let arguments = [
+            "rev-list",
+            "--ignore-missing",
+            "--header",
+            &count,
+            "HEAD",
+            "--",
+        ];
+        let reason = match run(self.environment(), self.directory(), &arguments) {
+            Ok(listed) if listed.status.success() => {
+                return parse_history(&String::from_utf8_lossy(&listed.stdout));
+            }
+            Ok(failed) => {
+                let message = String::from_utf8_lossy(&failed.stderr);
+                message.lines().next().unwrap_or_default().to_owned()
+            }
+            Err(error) => pravo_diag::reason(&error),
+        };
+        self.reporter.note(&format!(
+            "Note: git cannot name the commit that is checked out, so saved plans of older commits \
+             may stay valid: {reason}"
+        ));
+        None
+    }
+}
+
+fn is_in_repository(directory: &Path) -> bool {
+    let resolved = directory.canonicalize();
+    let mut ancestors = resolved.as_deref().unwrap_or(directory).ancestors();
+    // In a worktree or a submodule, `.git` is a file.
+    ancestors.any(|above| above.join(".git/HEAD").exists() || above.join(".git").is_file())
+}
+
+/// Reads the output of `git rev-list --header`, in which each commit has its ID, its headers and
+/// its message, and ends with a zero byte.
+///
+/// The ancestors are taken from the `parent` headers, because those also name the commits just
+/// beyond the end of a shallow clone.
+fn parse_history(listing: &str) -> Option<GitCommit> {
+    let head = listing.lines().next()?;
+    let mut ancestors = Vec::new();
+    for commit in listing.split('\0') {
+        let headers = commit.lines().take_while(|line| !line.is_empty());
+        for parent in headers.filter_map(|header| header.strip_prefix("parent ")) {
+            if ancestors.len() < GitCommit::MOST_ANCESTORS && !ancestors.contains(&parent) {
+                ancestors.push(parent);
+            }
+        }
+    }
+    Some(GitCommit::new(head, ancestors))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn both_parents_of_a_merge_are_ancestors_and_a_message_names_none() {
+        let listing = "m\ntree t\nparent a\nparent b\n\nparent x\n\0a\ntree t\nparent c\n\n\0\
+                       b\ntree t\nparent c\n\n\0";
+        let expected = GitCommit::new("m", ["a", "b", "c"]);
+        assert_eq!(parse_history(listing), Some(expected));
+        assert_eq!(parse_history(""), None);
+    }
+}
