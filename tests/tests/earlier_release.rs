@@ -91,7 +91,7 @@ fn the_loss_of_a_known_state_is_noticed() {
     );
     sandbox
         .pravo("plan")
-        .exits(0)
+        .exits(1)
         .says(&["the state pravo.state is gone, and it had records"]);
 }
 

@@ -1,5 +1,6 @@
 //! `git add -A` stages no state, backup or plan.
 
+use std::os::unix::fs::MetadataExt as _;
 use std::process::Command;
 
 use pravo_tests::support::parts::program;
@@ -72,14 +73,60 @@ fn the_repository_may_be_created_later() {
 }
 
 #[test]
-fn a_tracked_state_causes_a_warning_unless_it_is_wanted() {
+fn a_tracked_state_is_refused_unless_it_is_wanted() {
     let root = project();
     root.pravo(APPLY).exits(0);
     git(&root, "init -q");
     git(&root, "add -f pravo.state");
-    root.pravo(APPLY).exits(0).says(&["git rm --cached"]);
-    root.write(".gitignore", "!/pravo.state\n");
-    assert_eq!(root.pravo(APPLY).exits(0).stderr, "");
+    root.pravo(APPLY)
+        .exits(1)
+        .says(&["git rm --cached pravo.state", "!/pravo.state"]);
+    assert_eq!(git(&root, "diff --name-only"), "");
+    root.pravo("plan").exits(0);
+
+    for rules in ["/pravo.state\n!/pravo.state\n", "!*.state\n"] {
+        root.write(".gitignore", rules);
+        assert_eq!(root.pravo(APPLY).exits(0).stderr, "");
+        assert_eq!(root.read(".gitignore").unwrap(), rules);
+    }
+
+    root.write(".gitignore", "");
+    root.pravo(APPLY).exits(1);
+    git(&root, "rm -qf --cached pravo.state");
+    root.pravo(APPLY).exits(0);
+    assert_only_sources_are_staged(&root);
+}
+
+#[test]
+fn a_terraform_state_that_pravo_creates_is_ignored_and_private() {
+    for (umask, mode) in [("022", 0o600), ("002", 0o664)] {
+        let root = Sandbox::new();
+        git(&root, "init -q");
+        root.write("main.tf", "resource \"terraform_data\" \"a\" {}");
+        let pravo = root.command("version");
+        let script = format!(
+            "umask {umask}; \"$0\" init && \"$0\" {APPLY} && \"$0\" {APPLY} --replace terraform_data.a"
+        );
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &script]).arg(pravo.get_program());
+        shell.envs(
+            pravo
+                .get_envs()
+                .filter_map(|(name, value)| Some((name, value?))),
+        );
+        shell
+            .env("PRAVO_SYNC_TFSTATE", "true")
+            .current_dir(root.path());
+        Ran::from(shell.output().unwrap()).exits(0);
+
+        git(&root, "add -A");
+        let staged = git(&root, "ls-files");
+        for name in ["terraform.tfstate", "terraform.tfstate.backup"] {
+            assert!(staged.lines().all(|file| file != name), "{staged}");
+            let found = root.path().join(name).metadata().unwrap().mode();
+            assert_eq!(found & 0o777, mode, "{name}");
+        }
+    }
 }
 
 #[test]

@@ -147,7 +147,7 @@ pub(super) fn show(terminal: &Terminal, checked: &CheckedPlan, format: PlanForma
     let plan = checked.inner();
     match plan.provenance().and_then(heading) {
         // Scripts look for "No changes" in the first line.
-        Some(heading) if plan.is_empty() => terminal.note(&heading),
+        Some(heading) if checked.is_empty() => terminal.note(&heading),
         Some(heading) => terminal.line(&format!("{heading}\n")),
         None => {}
     }
@@ -220,6 +220,9 @@ pub(super) fn document(checked: &CheckedPlan, show_sensitive: bool) -> Json {
     );
     if !plan.extra_reads().is_empty() {
         document["extra_reads"] = serde_json::json!(plan.extra_reads());
+    }
+    if plan.writes_earlier_results() {
+        document["writes_earlier_results"] = true.into();
     }
     if plan.never_read() > 0 {
         document["never_read"] = plan.never_read().into();

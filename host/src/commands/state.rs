@@ -15,10 +15,10 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand, ValueHint};
 use pravo_model::Address;
 use pravo_model::state::StateView;
-use pravo_workspace::Loader;
 use pravo_workspace::records::Schemas;
 use pravo_workspace::state::RootState;
 use pravo_workspace::state::history::record;
+use pravo_workspace::{CreatedState, Loader};
 use serde_json::{Value as Json, json};
 
 use super::graph::GraphForm;
@@ -159,6 +159,8 @@ enum Command {
         show_sensitive: bool,
     },
     /// Create an empty state, even if pravo has found signs that this root already has one
+    ///
+    /// If the state has gone back in time or was replaced, this accepts it and keeps its records.
     ///
     /// With a pattern, only the roots without such signs get a state, and only if they need one.
     #[command(after_help = "Examples:\n  pravo state create\n  pravo state create ./...")]
@@ -409,17 +411,21 @@ pub(super) async fn run(
             pravo_state::BackupOptions { at, partial },
             &file,
         ),
-        Command::Restore { file } => backup::restore(context, state.writable()?, &file),
+        Command::Restore { file } => backup::restore(context, state, &file),
         Command::Unfreeze => store::unfreeze(context, state.writable()?).await,
     }
 }
 
 async fn create(context: &CommandContext, loader: &Loader) -> Outcome {
     let workspace = loader.open()?;
-    let state = workspace.create_state().await?;
-    context
-        .terminal
-        .line(&format!("Created an empty state at {state}."));
+    let line = match workspace.create_state().await? {
+        CreatedState::Empty(state) => format!("Created an empty state at {state}."),
+        CreatedState::Accepted(state) => format!(
+            "Accepted the state at {state}, with the records that it has. The next plan refreshes \
+             them all."
+        ),
+    };
+    context.terminal.line(&line);
     Ok(Done::Success)
 }
 

@@ -22,6 +22,8 @@ use super::text::label;
 pub(crate) struct ValueChanges<'a> {
     published: &'a [PublishedChange],
     outputs: &'a [PublishedChange],
+    /// Whether the apply writes the results of an earlier run to Terraform's state.
+    writes_earlier_results: bool,
     pub(super) extra_reads: &'a [ExtraReads],
     /// How many skipped objects pravo has never read.
     pub(super) never_read: usize,
@@ -33,6 +35,7 @@ impl<'a> ValueChanges<'a> {
         Self {
             published: plan.published(),
             outputs: plan.outputs(),
+            writes_earlier_results: plan.writes_earlier_results(),
             extra_reads: plan.extra_reads(),
             never_read: plan.never_read(),
             deletion_reasons: Some(plan.deletion_reasons()),
@@ -40,7 +43,7 @@ impl<'a> ValueChanges<'a> {
     }
 
     pub(super) fn is_empty(self) -> bool {
-        self.published.is_empty() && self.outputs.is_empty()
+        self.published.is_empty() && self.outputs.is_empty() && !self.writes_earlier_results
     }
 
     pub(super) fn entries(self, view: View) -> Vec<PlanEntry> {
@@ -50,14 +53,20 @@ impl<'a> ValueChanges<'a> {
     }
 
     pub(super) fn summary_lines(self, paint: Paint) -> Vec<String> {
-        [
+        let mut lines: Vec<String> = [
             ("Publish:", self.published),
             ("Output changes:", self.outputs),
         ]
         .into_iter()
         .filter(|(_, changes)| !changes.is_empty())
         .map(|(title, changes)| summary_line(title, changes, paint))
-        .collect()
+        .collect();
+        if self.writes_earlier_results {
+            lines.push(
+                "An apply writes the results of an earlier run to Terraform's state.".to_owned(),
+            );
+        }
+        lines
     }
 }
 

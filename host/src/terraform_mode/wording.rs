@@ -22,7 +22,7 @@ This is pravo in Terraform's place. These commands take Terraform's options:
   state list|show|mv|rm|pull|replace-provider, workspace show|list|select|new|delete
 
 init -migrate-state imports Terraform's state, and state sync-tfstate writes it.
-state create starts afresh if that state is missing.
+state create starts afresh if a state is missing, and accepts an older one.
 For everything else, see pravo --help.";
 
 /// The wording with which pravo stands in for `program`.

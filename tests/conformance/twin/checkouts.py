@@ -113,8 +113,7 @@ class CheckoutHistory(History):
             self.stop = Stop.DELETED
         else:
             self.apply(is_for_pravo=False)
-            # A named workspace may have been created again, so pravo only warns there.
-            self.stop = Stop.UNRELATED if self.steps[-1].workspace == "default" else None
+            self.stop = Stop.UNRELATED
         self.look_and_apply()
 
     def lose_state(self) -> None:

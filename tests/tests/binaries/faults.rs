@@ -132,6 +132,7 @@ fn a_broken_answer_to_a_create_is_remembered() {
     sandbox.pravo(INIT).exits(0);
     let create = |fault: &str, cause| {
         let _ = std::fs::remove_file(sandbox.path().join("pravo.state"));
+        sandbox.pravo("state create").exits(0);
         with_fault(&sandbox, &format!("apply {fault}"));
         fails(sandbox.pravo(APPLY), &["bad", "test/faulty", cause]);
         prints(sandbox.pravo("state list"), "good\n");

@@ -115,6 +115,10 @@ fn an_encrypted_file_is_purged_backed_up_and_restored() {
         .pravo("plan -t n=1")
         .exits(0)
         .says(&["can still be opened with a key that is not in its settings"]);
+    sandbox
+        .pravo("apply --auto-approve -t n=2")
+        .exits(1)
+        .says(&["nothing was changed", "run pravo state rekey"]);
     sandbox.pravo("state rekey --decrypt").exits(0);
     assert_eq!(holders(&sandbox), ["secret"]);
 
@@ -156,10 +160,110 @@ fn rekey_needs_a_state_and_records_do_not_lose_their_encryption_silently() {
     assert!(sandbox.files() == unchanged);
     apply(&sandbox, &["0"]);
     sandbox.write("data/main.cue", ROOT);
+    sandbox.pravo("state mv pet pet --to-root data").exits(0);
+}
+
+#[test]
+fn a_secret_does_not_move_to_an_unencrypted_state() {
+    let sandbox = Sandbox::initialised(ROOT);
+    with_keys(&sandbox, &["one"]);
+    sandbox.write(
+        "more.cue",
+        "package demo\nkey: $random.#Resource.random_password & {length: 24}\n",
+    );
+    apply(&sandbox, &["0"]);
+    sandbox.write("data/main.cue", ROOT);
+    let unchanged = sandbox.files();
+    let mv = "state mv key key --to-root data";
+    sandbox.pravo(mv).exits(1).says(&[
+        "nothing was moved: key has sensitive values",
+        "add encryption.keys",
+    ]);
+    assert!(sandbox.files() == unchanged);
+
+    sandbox.write("data/one", "one".repeat(16));
+    sandbox.write("data/state.cue", sandbox.read("state.cue").unwrap());
+    sandbox.pravo(mv).exits(0);
+}
+
+#[test]
+fn a_later_mark_hides_a_value_in_the_history() {
+    let sandbox = Sandbox::new();
+    let declare = |input: &str| {
+        let code = format!("resource \"terraform_data\" \"db\" {{ input = {input} }}");
+        sandbox.write("main.tf", code);
+    };
+    let apply = || sandbox.pravo("apply --auto-approve").exits(0);
+    declare(&format!("{LEAKED:?}"));
+    sandbox.pravo("init").exits(0);
+    apply();
+    let show = "state show terraform_data.db --at 1";
+    sandbox.pravo(show).exits(0).prints(&[LEAKED]);
+
+    declare(&format!("sensitive({LEAKED:?})"));
+    apply();
+    // The marks outlive the record.
+    sandbox.write("main.tf", "locals {}");
+    apply();
+    let as_json = format!("{show} --json");
+    for line in [
+        show,
+        &as_json,
+        "state diff 0 1",
+        "state diff 1 3",
+        "undo 2 --dry-run",
+    ] {
+        let shown = sandbox.pravo(line).exits(0).stdout;
+        assert!(
+            shown.contains("input") && !shown.contains(LEAKED),
+            "{line}: {shown}"
+        );
+    }
     sandbox
-        .pravo("state mv pet pet --to-root data")
+        .pravo(&format!("{show} --show-sensitive"))
         .exits(0)
-        .says(&["data/pravo.state is not encrypted", "pravo state rekey"]);
+        .prints(&[LEAKED]);
+}
+
+#[test]
+fn the_checksums_of_a_secret_are_hidden() {
+    const SHA1: &str = "392ca67dd2c56b493a05b16a52b289b2121eab9d";
+    let sandbox = Sandbox::new();
+    sandbox.write(
+        "main.tf",
+        r#"resource "local_sensitive_file" "a" {
+          filename = "a.conf"
+          content  = "Bearer correct-horse"
+        }"#,
+    );
+    sandbox.pravo("init --approve").exits(0);
+    for line in [
+        "apply --auto-approve",
+        "show",
+        "state diff 0 1",
+        "plan --refresh=all",
+        "destroy --auto-approve",
+        "undo 2 --dry-run",
+    ] {
+        let ran = sandbox.pravo(line).exits(0);
+        let said = ran.stdout + &ran.stderr;
+        let mut words = said.split(|c: char| !c.is_ascii_hexdigit());
+        assert!(words.all(|word| word.len() < 32), "{line}: {said}");
+    }
+    sandbox
+        .pravo("state show local_sensitive_file.a --at 1 --show-sensitive")
+        .exits(0)
+        .prints(&[SHA1]);
+
+    // An output need not be declared sensitive, and is stored as Terraform would store it.
+    sandbox.write(
+        "id.tf",
+        r#"output "id" { value = local_sensitive_file.a.id }"#,
+    );
+    sandbox
+        .pravo("apply --auto-approve")
+        .exits(0)
+        .prints(&[SHA1]);
 }
 
 #[test]

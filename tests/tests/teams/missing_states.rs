@@ -134,44 +134,102 @@ fn a_moved_state_is_not_left_behind_unless_its_new_place_is_mistyped() {
     without_warning(run(&sandbox, "plan"));
 }
 
+/// Checks that no command changes objects or the state, and that those which only look still work.
+#[track_caller]
+fn assert_refused(sandbox: &Sandbox, reason: &str) {
+    let before = sandbox.files();
+    for line in [
+        "plan",
+        APPLY,
+        "destroy --auto-approve",
+        "drift --accept",
+        "undo 1 --auto-approve",
+    ] {
+        run(sandbox, line)
+            .exits(1)
+            .says(&[reason, "run pravo state create"]);
+    }
+    assert_eq!(sandbox.files(), before);
+    for line in [
+        "state list",
+        "state log",
+        "state pull",
+        "show",
+        "output stage",
+    ] {
+        run(sandbox, line).exits(0);
+    }
+    run(sandbox, "drift").exits(0).says(&["Warning", reason]);
+}
+
 #[test]
-fn a_state_that_is_deleted_rolled_back_or_replaced_is_a_warning() {
+fn a_state_that_is_deleted_rolled_back_or_replaced_is_refused_until_it_is_accepted() {
     let sandbox = checkout("");
     let read = || std::fs::read(sandbox.path().join("pravo.state")).unwrap();
     run(&sandbox, APPLY).exits(0);
     let first = read();
     run(&sandbox, "apply --auto-approve -t words=3").exits(0);
+    let second = read();
     sandbox.write("pravo.state", &first);
-    run(&sandbox, "plan")
-        .exits(0)
-        .says(&["ends at transaction 1, but this checkout has seen transaction 2"]);
+    assert_refused(
+        &sandbox,
+        "ends at transaction 1, but this checkout has seen transaction 2",
+    );
+    sandbox.write("pravo.state", &second);
+    without_warning(run(&sandbox, "plan"));
 
     remove(&sandbox, "pravo.state");
-    assert!(
-        run(&sandbox, "plan --json")
-            .exits(0)
-            .stdout
-            .contains("the state pravo.state is gone")
-    );
-    run(&sandbox, "drift --accept")
-        .exits(0)
-        .says(&["the state pravo.state is gone"]);
-    run(&sandbox, APPLY)
-        .exits(0)
-        .says(&["the state pravo.state is gone"]);
-    without_warning(run(&sandbox, "plan"));
+    assert_refused(&sandbox, "the state pravo.state is gone");
+    run(&sandbox, "state create").exits(0);
+    without_warning(run(&sandbox, APPLY));
 
     sandbox.write("pravo.state", &first);
-    for line in ["plan", APPLY] {
-        run(&sandbox, line)
-            .exits(0)
-            .says(&["is not the one that this checkout saw there"]);
-    }
-    without_warning(run(&sandbox, "plan"));
+    assert_refused(&sandbox, "is not the one that this checkout saw there");
+    run(&sandbox, "state create")
+        .exits(0)
+        .prints(&["Accepted the state"]);
+    without_warning(run(&sandbox, "plan --detailed-exitcode"));
 }
 
 #[test]
-fn an_older_copy_that_has_caught_up_is_a_warning() {
+fn a_deliberate_step_in_one_checkout_stops_no_other() {
+    let shared = Sandbox::new();
+    let file = shared.path().join("shop.state");
+    let store = format!("redb: path: {:?}", file.to_str().unwrap());
+    let ours = checkout(&store);
+    let theirs = checkout(&store);
+    let go_on = |words: u8| {
+        without_warning(run(&ours, &format!("{APPLY} -t words={words}")));
+        without_warning(run(&theirs, "plan"));
+    };
+    go_on(2);
+    run(&theirs, "state backup monday").exits(0);
+    go_on(3);
+
+    remove(&shared, "shop.state");
+    run(&theirs, "state restore monday").exits(0);
+    let restored = std::fs::read(&file).unwrap();
+    go_on(4);
+
+    // The restore does not excuse a later rollback to its own result.
+    shared.write("shop.state", restored);
+    run(&ours, "plan").exits(1).says(&["has seen transaction"]);
+    run(&theirs, "state create").exits(0);
+    go_on(5);
+
+    run(&theirs, "state prune --before 3").exits(0);
+    go_on(6);
+    remove(&shared, "shop.state");
+    run(&theirs, "state create").exits(0);
+    go_on(7);
+
+    run(&ours, "destroy --auto-approve").exits(0);
+    remove(&shared, "shop.state");
+    without_warning(run(&ours, "plan"));
+}
+
+#[test]
+fn an_older_copy_that_has_caught_up_is_refused() {
     let (sandbox, other) = (checkout(""), checkout(""));
     let copy = |from: &Sandbox, to: &Sandbox| {
         to.write(
@@ -185,13 +243,13 @@ fn an_older_copy_that_has_caught_up_is_a_warning() {
     for words in [4, 5] {
         run(&other, &format!("{APPLY} -t words={words}")).exits(0);
         copy(&other, &sandbox);
-        run(&sandbox, "plan").exits(0).says(&[
+        run(&sandbox, "plan").exits(1).says(&[
             "transaction 2 of the state",
             "is not the one that this checkout has seen",
         ]);
     }
-    run(&sandbox, APPLY).exits(0);
-    without_warning(run(&sandbox, "plan"));
+    run(&sandbox, "state create").exits(0);
+    without_warning(run(&sandbox, APPLY));
 }
 
 #[test]

@@ -253,6 +253,8 @@ fn a_state_that_went_back_is_read_until_an_apply_has_stored_that() {
         .pravo("state backup nightly")
         .exits(0)
         .says(&["no longer has transaction 2"]);
+    sandbox.pravo(SETTLED).exits(1);
+    sandbox.pravo("state create").exits(0);
     sandbox.pravo(SETTLED).exits(2);
     sandbox.pravo("apply --auto-approve --target a").exits(0);
 
@@ -263,7 +265,7 @@ fn a_state_that_went_back_is_read_until_an_apply_has_stored_that() {
         ["a.txt", "b.txt"].map(|name| sandbox.read(name).unwrap()),
         ["one"; 2]
     );
-    sandbox.pravo("state prune --before 4").exits(0);
+    sandbox.pravo("state prune --before 5").exits(0);
     assert!(
         !sandbox
             .pravo(SETTLED)
@@ -283,6 +285,7 @@ fn a_saved_plan_stays_stale_when_the_numbers_overtake_its_own() {
     declare(&sandbox, &file("a", r#""one""#));
     sandbox.pravo("plan --out saved").exits(0);
     sandbox.write("pravo.state", yesterday);
+    sandbox.pravo("state create").exits(0);
     apply(&sandbox, "");
     apply(&sandbox, "");
     declare(&sandbox, &file("a", r#""one""#));
@@ -299,7 +302,7 @@ fn a_copy_from_the_middle_of_an_apply_is_noticed() {
     sandbox.write("pravo.state", copy);
     sandbox
         .pravo("plan")
-        .exits(0)
+        .exits(1)
         .says(&["transaction 1 of the state"]);
 }
 

@@ -67,6 +67,8 @@ fn another_state_in_the_same_place_is_refused() {
 
     // Another checkout that is given the state may apply it.
     copy(&dev, "pravo.state", &prod, "pravo.state");
+    refuses(&prod, &[], "apply saved", &["it has been replaced"]);
+    std::fs::remove_file(prod.path().join(".pravo/known-states.json")).unwrap();
     prod.pravo("apply saved").exits(0);
 }
 
@@ -109,6 +111,10 @@ fn a_state_that_went_back_in_time_makes_a_plan_stale() {
     root.pravo("apply --auto-approve --target b").exits(0);
     root.pravo("plan --target c --out saved").exits(0);
     copy(&root, "earlier", &root, "pravo.state");
+    refuses(&root, &[], "apply saved", &["has seen transaction 2"]);
+
+    // The plan itself is evidence enough for a fresh checkout.
+    std::fs::remove_file(root.path().join(".pravo/known-states.json")).unwrap();
     refuses(
         &root,
         &[],

@@ -639,3 +639,36 @@ fn the_list_of_stages_mentions_a_state_from_before_them() {
         .says(&["the stage prod has no state", "stage_suffix"]);
     assert!(!listed.stderr.contains("stage dev"), "{}", listed.stderr);
 }
+
+#[test]
+fn a_renamed_stage_does_not_start_from_nothing() {
+    let sandbox = checkout(LIST);
+    apply(&sandbox, "--stage dev");
+    apply(&sandbox, "--stage prod");
+    configure(&sandbox, r#"stages: ["dev", "live", "qa"]"#);
+    forget_states(&sandbox);
+    sandbox
+        .pravo("apply --auto-approve --stage live")
+        .exits(1)
+        .says(&[
+            "still have resources: prod",
+            "pravo state create --stage=live",
+        ]);
+    assert!(!exists(&sandbox, "pravo.state@live"));
+    sandbox
+        .pravo("stages")
+        .exits(0)
+        .says(&["the stage prod still has resources"]);
+    assert_unchanged(&sandbox, "--stage dev");
+
+    sandbox.pravo("state create --stage=live").exits(0);
+    apply(&sandbox, "--stage live");
+
+    // A stage that was destroyed may leave the list.
+    configure(&sandbox, r#"stages: ["dev", "live", "prod"]"#);
+    sandbox
+        .pravo("destroy --auto-approve --stage prod")
+        .exits(0);
+    configure(&sandbox, r#"stages: ["dev", "live", "qa"]"#);
+    apply(&sandbox, "--stage qa");
+}

@@ -149,7 +149,9 @@ impl DiagnosticReporter {
 
     /// Whether showing an object's id would reveal a secret.
     pub(crate) fn is_secret_id(&self, id: &str) -> bool {
-        marks::touch(&self.sensitive, &Path::attribute("id")) || self.secrets.occur_in(id)
+        marks::touch(&self.sensitive, &Path::attribute("id"))
+            || self.secrets.occur_in(id)
+            || self.secrets.have_checksum(id)
     }
 
     /// Removes the secrets from a provider's message.

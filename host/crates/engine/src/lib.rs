@@ -77,6 +77,7 @@ pub use inspect::evaluate::Wanted;
 pub use inspect::query::Listing;
 pub use plan::{Plan, PlanFileError, Violation};
 pub use records::commits::GitCommit;
+pub use records::later_marks::LaterMarks;
 pub use run::failure::{Failure, state_diagnostic};
 pub use run::interrupt::Interrupt;
 pub use run::observer::{InvocationEvent, Observer, Operation, RunEvent, Silent};

@@ -12,11 +12,13 @@
 //! | Which strings does a sensitive value hold? | `secrets` |
 //! | How are they removed from text? | [`masker`] |
 //! | Has a provider copied one into another attribute? | `copies` |
+//! | Is an attribute the hash of one? | `checksums` |
 //! | How do the log and recordings learn of them? | `subscription` |
 
 #![doc(hidden)]
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 
+mod checksums;
 pub mod classifier;
 mod copies;
 pub mod masker;
@@ -27,6 +29,7 @@ mod secrets;
 mod spellings;
 mod subscription;
 
+pub use self::checksums::checksum_attributes;
 pub use self::copies::Copies;
 pub use self::secrets::{Secrets, overlap};
 pub use self::spellings::{encodings, spellings};

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use pravo_model::Value;
 
+use crate::checksums::Checksum;
 use crate::classifier::Secrecy;
 use crate::masker::Masker;
 use crate::parts::parts;
@@ -35,6 +36,12 @@ impl Secrets {
     /// Whether a string is a secret or contains a whole one.
     pub fn occur_in(&self, text: &str) -> bool {
         self.0.iter().any(|secret| quotes(text, secret))
+    }
+
+    /// Whether a string is the checksum of a secret.
+    pub fn have_checksum(&self, text: &str) -> bool {
+        Checksum::parse(text)
+            .is_some_and(|checksum| self.0.iter().any(|secret| checksum.is_of(secret)))
     }
 
     /// Whether a string is a secret, contains one, or is part of one.

@@ -403,8 +403,10 @@ impl StateStore for State {
 
         let lock = self.lock_even_if_frozen(command)?;
         let view = self.usable_view()?;
-        if let Backend::Tables(file) = &self.backend {
-            self.recover_into(file, &view)?;
+        match &self.backend {
+            Backend::Tables(file) => self.recover_into(file, &view)?,
+            Backend::Log(log) => log.require_only_listed_keys()?,
+            Backend::Memory(_) => {}
         }
         Ok(lock)
     }

@@ -87,7 +87,7 @@ pub use self::{
     root::state,
     run::apply::{Operation, Undo},
     run::saved::{advice_for_source_file, check_plan_destination},
-    workspace::activity,
+    workspace::{CreatedState, activity},
 };
 
 pub use pravo_diag::{Diagnostic, SourceMap};

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::state::TransactionRecord;
-use pravo_state::{Backup, BackupOptions, Gap, State};
+use pravo_state::{Backup, BackupOptions, Gap};
 use pravo_workspace::state::RootState;
 
 use crate::context::CommandContext;
@@ -78,10 +78,11 @@ fn incomplete(gap: &Gap, last: &TransactionRecord) -> Diagnostic {
     )
 }
 
-pub(super) fn restore(context: &CommandContext, state: &State, file: &Path) -> Outcome {
+pub(super) fn restore(context: &CommandContext, root: &RootState, file: &Path) -> Outcome {
+    let state = root.writable()?;
     let bytes = pravo_files::read_bytes(file, MAX_BYTES)
         .map_err(|error| Failure::file("read the backup", file, &error))?;
-    let last = state.restore(&bytes, &file.to_string_lossy(), pravo_engine::restored_head)?;
+    let last = root.restore(&bytes, &file.to_string_lossy())?;
     context.terminal.line(&format!(
         "The state {state} is restored, up to transaction {last}."
     ));

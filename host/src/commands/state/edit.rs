@@ -1,6 +1,5 @@
 //! `pravo state mv`, `rm`, `untaint` and `replace-provider`.
 
-use pravo_diag::SourceMap;
 use pravo_model::Address;
 use pravo_workspace::state::{Removed, RootState};
 
@@ -27,13 +26,11 @@ pub(super) async fn mv_between(
     target: &RootState,
     to: &Address,
 ) -> Outcome {
-    let (moves, warnings) = state.transfer_records(from, target, to).await?;
-    for (old, new) in moves {
+    for (old, new) in state.transfer_records(from, target, to).await? {
         context
             .terminal
             .line(&format!("{old} has moved to {new} in {}", target.store()));
     }
-    context.terminal.report(&warnings, &SourceMap::new());
     Ok(Done::Success)
 }
 

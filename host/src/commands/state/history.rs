@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
+use pravo_engine::LaterMarks;
 use pravo_model::state::{Origin, Record, StateView, TransactionId, TransactionRecord};
 use pravo_model::{Address, Prefixes, Value};
 use pravo_specification::PROVIDERS;
@@ -431,13 +432,11 @@ pub(super) fn diff(
         show_sensitive,
     };
     let schemas = Schemas::new(&context.base);
+    let later_marks = LaterMarks::after(view, from)?;
     for address in touched {
-        let before = view
-            .record_at(&address, from)?
-            .map(|record| schemas.mark(record));
-        let after = view
-            .record_at(&address, to)?
-            .map(|record| schemas.mark(record));
+        let marked = |record| schemas.mark(later_marks.add_to_record(&address, record));
+        let before = view.record_at(&address, from)?.map(marked);
+        let after = view.record_at(&address, to)?.map(marked);
         if let (Some(previous), Some(_), Some(_)) = (moved.get(&address), &before, &after) {
             context
                 .terminal

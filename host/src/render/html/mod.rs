@@ -38,10 +38,11 @@ pub(crate) fn page(plan: &Plan, format: PlanFormat) -> String {
     let (others, drift) = rest.split_at(rest.partition_point(|entry| entry.verb != DRIFT));
 
     let counts_line = plan_line(plan.document.summary, Paint::plain());
+    let is_empty = !plan.document.has_changes() && values.is_empty();
     let title = match held_back_sentence(plan.document.held_back.len()) {
-        Some(held_back) if plan.is_empty() => held_back,
+        Some(held_back) if is_empty => held_back,
         Some(held_back) => format!("{counts_line} {held_back}"),
-        None if !plan.is_empty() => counts_line.clone(),
+        None if !is_empty => counts_line.clone(),
         None if plan.is_partial() => "No changes in the part that was planned.".to_owned(),
         None => "No changes.".to_owned(),
     };

@@ -49,7 +49,7 @@ pub(super) async fn document(loader: &Loader, file: &Path) -> Result<Json, Failu
     let required = json!({
         "format_version": FORMAT_VERSION,
         "terraform_version": state::version(loader),
-        "applyable": !plan.is_empty(),
+        "applyable": !plan.is_empty() || plan.writes_earlier_results(),
         "complete": !plan.is_partial(),
         "errored": false,
     });

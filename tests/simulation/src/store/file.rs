@@ -54,7 +54,12 @@ impl Disk for StateFile {
             let empty = Self::new();
             empty
                 .state()
-                .restore(&bytes, "the backup", pravo_engine::restored_head)
+                .restore(
+                    &bytes,
+                    "the backup",
+                    pravo_engine::restored_head,
+                    Vec::new(),
+                )
                 .expect("the backup is intact");
             Box::new(empty)
         })

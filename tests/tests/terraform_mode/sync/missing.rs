@@ -148,8 +148,7 @@ fn the_outputs_of_a_root_without_objects_go_with_its_state() {
 }
 
 #[test]
-fn a_named_workspace_follows_another_state_with_a_warning() {
-    const WARNING: &str = "lacks objects that pravo has recorded";
+fn a_named_workspace_refuses_another_state() {
     let Some(team) = Team::with(&object("foreign")) else {
         return;
     };
@@ -160,16 +159,39 @@ fn a_named_workspace_follows_another_state_with_a_warning() {
     team.colleague("workspace select prod").exits(0);
 
     push_an_empty_state(&team);
-    team.ours("plan")
-        .exits(0)
-        .says(&[WARNING])
-        .prints(&["1 to add"]);
+    team.ours("plan").exits(1).says(&REFUSAL);
     team.ours(SYNC).exits(0);
     team.colleague(IS_CURRENT).exits(0);
 
     team.colleague("state push -force terraform.tfstate")
         .exits(0);
-    for (line, warnings) in [("plan", 1), (APPLY, 1), ("plan", 0)] {
+    for line in ["plan", APPLY] {
+        team.ours(line)
+            .exits(1)
+            .says(&["has been replaced by one with another lineage"]);
+    }
+    team.ours(MIGRATE).exits(0);
+    team.ours(APPLY).exits(0);
+}
+
+#[test]
+fn a_local_workspace_that_was_deleted_and_created_again_is_followed() {
+    const WARNING: &str = "lacks objects that pravo has recorded";
+    let Some(team) = Team::with(CODE) else { return };
+    team.join();
+    team.ours("workspace new preview").exits(0);
+    team.ours(APPLY).exits(0);
+    for line in [
+        "workspace select preview",
+        "destroy -auto-approve",
+        "workspace select default",
+        "workspace delete preview",
+        "workspace new preview",
+        APPLY,
+    ] {
+        team.colleague(line).exits(0);
+    }
+    for (line, warnings) in [(IS_CURRENT, 1), (APPLY, 1), (IS_CURRENT, 0)] {
         let said = team.ours(line).exits(0).stderr;
         assert_eq!(said.matches(WARNING).count(), warnings, "{line}: {said}");
     }

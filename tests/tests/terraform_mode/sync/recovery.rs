@@ -63,6 +63,22 @@ fn a_released_store_opens_as_it_is() {
 }
 
 #[test]
+fn unwritten_results_count_as_a_change() {
+    for team in with_unwritten_results() {
+        let plan = format!("{IS_CURRENT} {SECOND}");
+        let planned = team.ours(&format!("{plan} -out=saved")).exits(2).stdout;
+        assert!(
+            planned.contains("writes the results of an earlier run")
+                && !planned.contains("No changes"),
+            "{planned}"
+        );
+        team.ours("apply saved").exits(0);
+        team.ours(&plan).exits(0);
+        team.colleague(&plan).exits(0);
+    }
+}
+
+#[test]
 fn unwritten_results_are_merged_with_a_colleagues_other_changes() {
     for team in with_unwritten_results() {
         team.write("other.tf", r#"resource "terraform_data" "other" {}"#);

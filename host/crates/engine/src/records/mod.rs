@@ -11,7 +11,7 @@
 //! | Which other addresses does its server have? | `addresses` |
 //! | Where was an imported state's provider pointed? | `imported` |
 //! | What has Terraform changed in a synced state? | `foreign_changes` |
-//! | Which of its values are hidden? | `marks` |
+//! | Which of its values are hidden? | `marks`, and `later_marks` for its history |
 //! | Was a record changed by a step, or only refreshed? | `ledger` |
 //! | Which Git commit has an apply applied? | `commits` |
 //! | Which types become due as time passes? | `renewal` |
@@ -25,6 +25,7 @@ pub(crate) mod fingerprint;
 pub(crate) mod foreign_changes;
 pub(crate) mod imported;
 pub(crate) mod input_files;
+pub(crate) mod later_marks;
 pub(crate) mod ledger;
 pub(crate) mod location;
 mod marks;

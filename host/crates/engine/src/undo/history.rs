@@ -17,6 +17,7 @@ use super::{NOW, Undo, body, changes, irreversible, moves, with_managed_object};
 use crate::apply::imports::is_restorable;
 use crate::diagnostics::some_of;
 use crate::providers::subject::Subject;
+use crate::records::later_marks::LaterMarks;
 use crate::records::ledger::Extent;
 use crate::records::{LoadRecords, Record};
 use crate::run::failure::Failure;
@@ -57,10 +58,9 @@ impl Undo {
         self.departures.is_undo = true;
         self.departures.keep = edges.keys().cloned().collect();
 
-        let written = state
-            .history(then, NOW)?
-            .into_iter()
-            .map(|entry| entry.address);
+        let history = state.history(then, NOW)?;
+        let later_marks = LaterMarks::of(&history);
+        let written = history.into_iter().map(|entry| entry.address);
         let addresses: BTreeSet<_> = written.chain(alterations.keys().cloned()).collect();
         let matched = self
             .excluded
@@ -88,7 +88,10 @@ impl Undo {
         }
 
         for address in addresses {
-            let old = with_managed_object(state.load_at(&address, then)?);
+            let mut old = with_managed_object(state.load_at(&address, then)?);
+            if let Some(object) = old.as_mut().and_then(|old| old.object.as_mut()) {
+                later_marks.add_to(&address, &mut object.sensitive);
+            }
             let new = state.load(&address)?;
             if self.excluded.cover(&address) {
                 continue;

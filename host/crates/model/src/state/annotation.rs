@@ -50,6 +50,8 @@ pub enum AnnotationKey {
     RenewingTypes,
     /// The stage that the state belongs to.
     Stage,
+    /// When somebody last chose this state in place of whatever was at its location before.
+    StateAccepted,
     /// The backend of Terraform that this state stands for.
     TerraformBackend,
     /// The objects that Terraform's state had at the last import.
@@ -102,6 +104,7 @@ impl AnnotationKey {
             Self::Published => "published".into(),
             Self::RenewingTypes => "renewing types".into(),
             Self::Stage => "stage 1".into(),
+            Self::StateAccepted => "state accepted 1".into(),
             Self::TerraformBackend => "terraform backend 1".into(),
             Self::TerraformBaseline => "terraform baseline 1".into(),
             Self::TerraformChanges => "terraform changes 1".into(),
@@ -201,6 +204,7 @@ mod tests {
             (Published, "published"),
             (RenewingTypes, "renewing types"),
             (Stage, "stage 1"),
+            (StateAccepted, "state accepted 1"),
             (TerraformBackend, "terraform backend 1"),
             (TerraformBaseline, "terraform baseline 1"),
             (TerraformChanges, "terraform changes 1"),

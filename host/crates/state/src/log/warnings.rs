@@ -1,9 +1,10 @@
-//! The warnings that every run reports if a log is less protected than its settings suggest.
+//! What a run is told if a log is less protected than its settings suggest.
 
-use pravo_model::state::StateError;
+use pravo_model::state::{StateError, StateErrorKind};
 
 use super::Log;
 use crate::crypto::Seal;
+use crate::error::state_error;
 use crate::operator::Warning;
 use crate::system::locked;
 
@@ -11,7 +12,31 @@ const UNFINISHED_REKEY: &str = "state.unfinished_rekey";
 const REMOVED_KEY: &str = "state.removed_key";
 const UNFINISHED_PRUNE: &str = "state.unfinished_prune";
 
+const OPENED_BY_OTHERS: &str = "can still be opened with a key that is not in its settings";
+/// A checkout with outdated settings lacks the key that a colleague has just added. A rekey there
+/// would lock that colleague out, which is also why pravo does not rekey by itself.
+const REMOVE_KEY: &str = "If you have removed that key, run pravo state rekey. If a colleague has \
+                          added it, pull the settings that list it.";
+
 impl Log {
+    /// Fails if a key that the settings do not list could decrypt what is written next. This checks
+    /// the log as it was last read, without sending a request.
+    pub(crate) fn require_only_listed_keys(&self) -> Result<(), StateError> {
+        let known = locked(&self.known);
+        if let Some(replica) = &known.replica
+            && let Some(keyring) = &replica.manifest.keyring
+            && self.context.keys.is_opened_by_others(keyring)?
+        {
+            let state = &self.client.state;
+            return Err(state_error(
+                StateErrorKind::System,
+                format!("nothing was changed: the state {state} {OPENED_BY_OTHERS}"),
+                REMOVE_KEY,
+            ));
+        }
+        Ok(())
+    }
+
     /// Reports a warning, unless it has been reported already.
     pub(super) fn warn(&self, warning: Warning) {
         if locked(&self.warned).insert(warning.code) {
@@ -68,12 +93,7 @@ impl Log {
             && !locked(&self.warned).contains(REMOVED_KEY)
             && self.context.keys.is_opened_by_others(keyring)?
         {
-            let help = "Run pravo state rekey to encrypt it with only the keys in $settings.state.";
-            warn(
-                REMOVED_KEY,
-                "can still be opened with a key that is not in its settings",
-                help,
-            );
+            warn(REMOVED_KEY, OPENED_BY_OTHERS, REMOVE_KEY);
         }
 
         if replica.manifest.is_pruning {

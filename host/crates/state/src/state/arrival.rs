@@ -5,7 +5,7 @@
 //! created in the frozen state. Releases that do not know about the mark reject both. The first
 //! transaction at the destination clears the mark.
 
-use pravo_model::state::{StateError, StateView as _};
+use pravo_model::state::{Annotation, StateError, StateView as _};
 use serde::{Deserialize, Serialize};
 
 use super::exclusive::ExclusiveLock;
@@ -67,18 +67,19 @@ impl State {
         }
     }
 
-    /// Writes an empty first transaction, even if a move or restore to this location was
-    /// interrupted.
+    /// Writes a first transaction that has only `annotations`, even if a move or restore to this
+    /// location was interrupted.
     ///
     /// # Errors
     /// Fails if a state already exists, or the store cannot be written.
     #[doc(hidden)]
-    pub async fn create(&self) -> Result<(), StateError> {
+    pub async fn create(&self, mut annotations: Vec<Annotation>) -> Result<(), StateError> {
         // Taking the lock of a remote state writes to it.
         self.check_absent()?;
         let lock = self.lock_even_if_frozen("state create")?;
         self.check_absent()?;
-        conclude(lock.write()?, Vec::new(), Frozen::annotation(None)).await
+        annotations.extend(Frozen::annotation(None));
+        conclude(lock.write()?, Vec::new(), annotations).await
     }
 
     fn check_absent(&self) -> Result<(), StateError> {

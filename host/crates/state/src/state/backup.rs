@@ -5,8 +5,8 @@
 //! and an [`TableImage`]. If the state has keys, that part is an encrypted file.
 
 use pravo_model::state::{
-    AnnotationKey, Change, Head, StateCommand, StateError, StateErrorKind, StateView as _,
-    TransactionId, TransactionRecord,
+    Annotation, AnnotationKey, Change, Head, StateCommand, StateError, StateErrorKind,
+    StateView as _, TransactionId, TransactionRecord,
 };
 
 use super::exclusive::ExclusiveLock;
@@ -186,7 +186,8 @@ impl State {
     }
 
     /// Restores a backup into an empty state, and returns its last transaction. Messages refer to
-    /// the backup as `what`. The head of each record passes through `mark`.
+    /// the backup as `what`. The head of each record passes through `mark`, and `annotations` are
+    /// stored along with the backup's contents.
     ///
     /// # Errors
     /// Fails if the state is not empty or cannot be written, or if the backup is damaged or cannot
@@ -197,6 +198,7 @@ impl State {
         backup: &[u8],
         what: &str,
         mark: fn(Head) -> Head,
+        annotations: Vec<Annotation>,
     ) -> Result<TransactionId, StateError> {
         let BackupContents {
             log_id,
@@ -211,6 +213,7 @@ impl State {
             changes: heads
                 .map(|(address, head)| Change::Head(address, Box::new(mark(head))))
                 .collect(),
+            annotations,
             ..Commit::default()
         };
         let (image, ()) = image

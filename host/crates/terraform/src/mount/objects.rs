@@ -343,11 +343,15 @@ pub(super) fn object(
     if name.kind == Kind::Ephemeral {
         marked.push((Path::root(), Marks::EPHEMERAL));
     }
-    if secrets == Secrets::Marked {
+    if secrets == Secrets::Marked && !instance.concealed.is_empty() {
+        // Code that passes a checksum on means to show it. Concealing it would make an output
+        // sensitive that Terraform stores as an ordinary one.
+        let checksums = pravo_secrets::checksum_attributes(&value, &[Path::root()]);
         marked.extend(
             instance
                 .concealed
                 .iter()
+                .filter(|path| !checksums.contains(path))
                 .map(|path| (path.clone(), Marks::CONCEALED)),
         );
     }

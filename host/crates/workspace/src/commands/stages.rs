@@ -9,7 +9,7 @@ use pravo_terraform::tree::is_project;
 
 use crate::parameters::workspaces::DEFAULT;
 use crate::run::apply::Operation;
-use crate::state_check::stage::state_from_before_stages;
+use crate::state_check::stage::{state_from_before_stages, unlisted_stages};
 use crate::{Error, Loader};
 
 /// One stage of a root.
@@ -81,6 +81,9 @@ impl Loader {
                 name,
             });
         }
+        if let Some(first) = stages.as_ref().and_then(|stages| stages.names.first()) {
+            note_unlisted_stages(&self.in_listed_stage(first)?);
+        }
         Ok(statuses)
     }
 
@@ -131,6 +134,20 @@ fn note_earlier_state(loader: &Loader, settings: &StateSettings) {
         loader.reporter.note(&format!(
             "Note: the stage {stage} has no state, but this root has one at {earlier}. To keep \
              using that state, set stage_suffix; see pravo plan --stage {stage}."
+        ));
+    }
+}
+
+/// Tells the user about the stages that were taken off the list without a destroy. `loader` has
+/// selected a listed stage. If that stage cannot be read, there has already been a warning.
+fn note_unlisted_stages(loader: &Loader) {
+    let (Ok(root), Ok(selected)) = (loader.parse_sharing_tags(), loader.state_settings()) else {
+        return;
+    };
+    for stage in unlisted_stages(loader, &root, &selected.settings) {
+        loader.reporter.note(&format!(
+            "Note: the stage {} still has resources, but is not in $settings.stages.",
+            stage.escape_debug()
         ));
     }
 }

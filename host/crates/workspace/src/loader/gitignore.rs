@@ -3,6 +3,7 @@
 //!
 //! That also happens in a project that is not in a repository, as `git init` often comes after
 //! the first apply. A failure is only a warning, since it must not keep results from being stored.
+//! But no rule helps a state that Git already tracks, so a run refuses such a state before it begins.
 
 use std::ffi::OsStr;
 use std::fs::{self, DirBuilder, OpenOptions};
@@ -15,9 +16,10 @@ use std::sync::Arc;
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_engine::Plan;
 use pravo_files::Environment;
+use pravo_model::settings::{Location, StateSettings};
 use pravo_terraform::tree::is_project;
 
-use crate::{Loader, Reporter};
+use crate::{Error, Loader, Reporter};
 
 const FILE: &str = ".gitignore";
 const MAX_BYTES: u64 = 16 << 20;
@@ -27,6 +29,9 @@ const OWN_DIRECTORY: &str = ".pravo";
 
 /// The ending of a state's replacement, which a killed run may leave behind.
 const REPLACEMENT: &str = ".pravo-new";
+
+/// The ending of the copy that is saved before a local Terraform state is written.
+const BACKUP: &str = ".backup";
 
 /// Where a new rule is written.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -78,6 +83,35 @@ impl Loader {
         }
     }
 
+    /// Fails if the state is an unencrypted file that Git tracks, because the next commit would
+    /// publish whatever secrets are written to it. A rule with `!` allows that.
+    pub(crate) fn refuse_state_in_git(&self, state: &StateSettings) -> Result<(), Error> {
+        let Location::File(path) = &state.location else {
+            return Ok(());
+        };
+        if !state.keys.is_empty() || self.purpose.is_test() {
+            return Ok(());
+        }
+        if let Some(gitignore) = self.gitignore()
+            && let Ok(file) = self.directory().join(path).canonicalize()
+            && let Some((directory, name)) = file.parent().zip(file.file_name())
+            && is_in_repository(directory)
+            && gitignore.is_tracked(directory, name)
+            && !gitignore.is_wanted(directory, name)
+        {
+            let pattern = exact_pattern(name).unwrap_or_default();
+            let error = Diagnostic::error("file.git", format!("Git tracks the state {path}"))
+                .with_detail("It is not encrypted, so the next commit would hold its secrets.")
+                .with_help(format!(
+                    "run git rm --cached {path}, and rotate any secrets that were pushed; other \
+                     clones lose the file when they pull that commit\n\
+                     to keep the state in Git, add the line !/{pattern} to the {FILE} next to it"
+                ));
+            return Err(Error::of(error));
+        }
+        Ok(())
+    }
+
     /// `None` for a pull request, in whose checkout Git must not be started.
     pub(crate) fn gitignore(&self) -> Option<GitIgnore> {
         self.guard().is_none().then(|| GitIgnore {
@@ -99,6 +133,16 @@ impl GitIgnore {
         ignore_all(own);
     }
 
+    /// Makes Git ignore a local Terraform state that pravo has created, and its future backup.
+    pub(crate) fn add_terraform_state(&self, path: &Path) {
+        self.add(path, Some(BACKUP), RulePlacement::Shared);
+
+        // The project may have had a rule for the state already, but none for the backup.
+        let mut backup = path.as_os_str().to_owned();
+        backup.push(BACKUP);
+        self.add(Path::new(&backup), None, RulePlacement::Shared);
+    }
+
     /// Makes Git ignore `file`, and warns if that fails. `companion` is a suffix that gives the
     /// name of a second file to ignore.
     ///
@@ -110,15 +154,14 @@ impl GitIgnore {
         let Some((directory, name)) = directory.zip(file.file_name()) else {
             return;
         };
-        if !directory
-            .ancestors()
-            .any(|above| above.join(".git").exists())
-        {
+        if !is_in_repository(&directory) {
             return self.add_without_repository(&directory, name, companion, rules);
         }
 
         let is_ignored = || self.is_ignored(&directory, name);
-        if is_ignored() == Some(true) {
+        if is_ignored() == Some(true)
+            || (self.is_tracked(&directory, name) && self.is_wanted(&directory, name))
+        {
             return;
         }
 
@@ -207,6 +250,36 @@ impl GitIgnore {
         }
     }
 
+    /// Whether a file is in Git's index. `false` if Git cannot answer.
+    fn is_tracked(&self, directory: &Path, name: &OsStr) -> bool {
+        let file = format!(":(literal){}", name.display());
+        self.git(directory, &["ls-files", "--", &file])
+            .is_ok_and(|listed| !listed.stdout.is_empty())
+    }
+
+    /// Whether a rule with `!` asks for a file to be in Git.
+    fn is_wanted(&self, directory: &Path, name: &OsStr) -> bool {
+        let own_rule = exact_pattern(name)
+            .zip(read_rules(&directory.join(FILE)).ok())
+            .and_then(|(pattern, rules)| find_rule(&rules, &pattern));
+        if matches!(own_rule, Some(RuleStatus::Wanted)) {
+            return true;
+        }
+
+        // The rule may be a pattern, or in another directory. Git prints it as SOURCE:LINE:RULE.
+        let file = format!("./{}", name.display());
+        self.git(
+            directory,
+            &["check-ignore", "--no-index", "--verbose", &file],
+        )
+        .is_ok_and(|found| {
+            let text = String::from_utf8_lossy(&found.stdout);
+            text.split(':')
+                .nth(2)
+                .is_some_and(|rule| rule.starts_with('!'))
+        })
+    }
+
     /// Adds a rule for the file `name` in `directory` to the repository's `info/exclude`.
     fn exclude(
         &self,
@@ -232,6 +305,12 @@ impl GitIgnore {
     fn git(&self, directory: &Path, arguments: &[&str]) -> io::Result<Output> {
         super::git::run(&self.environment, directory, arguments)
     }
+}
+
+fn is_in_repository(directory: &Path) -> bool {
+    directory
+        .ancestors()
+        .any(|above| above.join(".git").exists())
 }
 
 /// Creates a directory that ignores itself.

@@ -11,7 +11,7 @@ use super::admission::ImportAdmission;
 use crate::base::store::{commit_annotated, entry};
 use crate::loader::backend::binding::BackendBinding;
 use crate::loader::backend::{PULL, backend_of};
-use crate::state_check::{self, ImportKind};
+use crate::state_check::{self, ImportKind, OnLoss, acceptance};
 use crate::sync::{SyncSetting, Syncer};
 use crate::tfstate::backend::{Fetched, check_lock};
 use crate::tfstate::format::Tfstate;
@@ -66,8 +66,19 @@ impl Workspace {
         }
 
         let check = self.state_check().importing(true);
-        self.loader
-            .warn(&check.check_for_any_backend(&*self.view()?)?);
+        let replaces_lost_state = {
+            // An import into a state that has vanished takes the place of a restore.
+            let view = self.view()?;
+            let is_lost = view.last_transaction()?.is_none() && check.has_loss(&*view)?;
+            let on_loss = if is_lost {
+                OnLoss::Warn
+            } else {
+                OnLoss::Refuse
+            };
+            self.loader
+                .warn(&check.check_for_any_backend(&*view, on_loss)?);
+            is_lost
+        };
         state_check::note_absence(
             &self.loader,
             &self.settings().state,
@@ -75,6 +86,7 @@ impl Workspace {
             &*self.view()?,
         )?;
 
+        self.loader.refuse_state_in_git(&self.settings().state)?;
         let lock = self.store.lock(COMMAND)?;
         let ImportAdmission {
             kind,
@@ -174,6 +186,9 @@ impl Workspace {
         }
 
         if !changes.is_empty() || !annotations.is_empty() {
+            if replaces_lost_state {
+                annotations.push(acceptance::annotation(&self.settings().state, &self.store));
+            }
             annotations.extend(locations);
             annotations.extend(self.memory_of_import(tfstate)?);
             let entry = TransactionRecord {

@@ -82,7 +82,7 @@ impl Loader {
                 state: state.store(),
                 is_importing: false,
             };
-            self.warn(&check.check(&*view)?);
+            self.warn(&check.check_for_reading(&*view)?);
         }
         Ok(ProjectState { tree, view })
     }

@@ -20,7 +20,7 @@ use crate::loader::backend::backend_of;
 use crate::parameters::workspaces::{
     CODE, DEFAULT, DELETE_COMMAND, SELECTION_FILE, WorkspaceSelection, state_of,
 };
-use crate::state_check::unimported;
+use crate::state_check::{acceptance, unimported};
 use crate::sync::{SyncIntent, Syncer, is_requested, last_command_unless_synced};
 use crate::tfstate::Tfstate;
 use crate::tfstate::backend::owner::OwnerFile;
@@ -147,7 +147,9 @@ impl Loader {
         // A local workspace of Terraform's is only a directory, which its lock has created.
         if Syncer::active(&state).is_none() || initialised_backend(self)?.kind != BackendKind::Local
         {
-            commit_annotated(&*lock.write()?, Vec::new(), Vec::new(), entry(NEW)).await?;
+            // Checkouts may remember an earlier workspace of the same name.
+            let accepted = vec![acceptance::annotation(&settings_of(self, name)?, &state)];
+            commit_annotated(&*lock.write()?, Vec::new(), accepted, entry(NEW)).await?;
         }
         self.write_data_file(SELECTION_FILE, name)
     }

@@ -18,10 +18,15 @@ impl Workspace {
     pub async fn drift(&self, accept: bool) -> Result<(DriftReport, HashSet<Address>), Error> {
         if accept {
             self.loader.trust().allow_state_changes()?;
+            self.loader.refuse_state_in_git(&self.settings().state)?;
         }
         self.loaded.verify_providers()?;
         let mut view = self.view()?;
-        self.state_check().report(&*view)?;
+        if accept {
+            self.state_check().report(&*view)?;
+        } else {
+            self.state_check().report_for_reading(&*view)?;
+        }
         let mut writer = None;
         // A state that does not exist has no drift, so it is not created.
         if accept && view.last_transaction()?.is_some() {

@@ -90,14 +90,19 @@ pub(crate) enum Finding {
         reason: String,
         is_refused: bool,
     },
-    /// A state that had records is gone.
-    Vanished(String),
+    /// A state that had records is gone. That is certain to matter if it was this stage's.
+    Vanished {
+        place: String,
+        is_certain: bool,
+    },
     LeftBehind {
         place: String,
         is_certain: bool,
     },
     /// The root has this state from before it listed stages.
     FromBeforeStages(String),
+    /// These stages are no longer listed, so the selected one may be one of them under a new name.
+    UnlistedStages(Vec<String>),
     /// Only this snapshot is left.
     Remains(String),
     /// There is a cache of some remote state.
@@ -118,6 +123,21 @@ pub(crate) enum Finding {
     Diverged(u64),
     /// The checkout has used the state at this place so far.
     Switched(String),
+}
+
+impl Finding {
+    /// Whether the state lacks transactions that this checkout has seen.
+    pub(crate) fn is_loss(&self) -> bool {
+        matches!(
+            self,
+            Self::Vanished {
+                is_certain: true,
+                ..
+            } | Self::Replaced
+                | Self::RolledBack { .. }
+                | Self::Diverged(_)
+        )
+    }
 }
 
 /// Decides from the facts whether a state may be used for `purpose`. This is a pure function.
@@ -321,17 +341,18 @@ fn with_records(facts: &StateFacts) -> impl Iterator<Item = &SeenState> {
 
 /// What this checkout has last seen of the selected state. If nothing was seen at its place, the
 /// state is looked up by its ID, because a restored database often has another address.
-pub(super) fn last_seen(facts: &StateFacts) -> Option<&SeenState> {
+fn last_seen(facts: &StateFacts) -> Option<&SeenState> {
     seen_here(facts).or_else(|| {
         with_records(facts).find(|seen| seen.id == facts.own.id && seen.stage == StageMatch::Same)
     })
 }
 
 /// Checks a state that has transactions, of which `last` is the newest. Returns a finding unless it
-/// continues the state that this checkout has seen.
+/// continues the state that this checkout has seen, or somebody has accepted it since.
 fn check_used_state(facts: &StateFacts, last: u64) -> Option<Finding> {
     let id = &facts.own.id;
     match last_seen(facts) {
+        Some(seen) if seen.is_given_up => None,
         Some(seen) if seen.id != *id => seen.had_records.then_some(Finding::Replaced),
         Some(seen) if seen.transaction > last => Some(Finding::RolledBack {
             last,
@@ -350,16 +371,19 @@ fn check_used_state(facts: &StateFacts, last: u64) -> Option<Finding> {
 /// its objects are recorded somewhere else or were lost.
 ///
 /// The strongest evidence comes first and ends the search: a Terraform state that was not imported,
-/// what this checkout has seen at the same place, and a state from before the root had stages. The
-/// remaining signs are all collected. With `is_importing`, signs of Terraform's state and of other
-/// workspaces are not reported.
+/// what this checkout has seen at the same place, a state from before the root had stages, and
+/// stages that are no longer listed. The remaining signs are all collected. With `is_importing`, signs
+/// of Terraform's state and of other workspaces are not reported.
 fn check_empty_state(facts: &StateFacts, is_importing: bool) -> Vec<Finding> {
     if !is_importing && let Some(finding) = find_unimported(facts) {
         return vec![finding];
     }
     if let Some(seen) = seen_here(facts) {
         return if seen.had_records {
-            vec![Finding::Vanished(seen.place.clone())]
+            vec![Finding::Vanished {
+                place: seen.place.clone(),
+                is_certain: true,
+            }]
         } else {
             Vec::new()
         };
@@ -368,6 +392,9 @@ fn check_empty_state(facts: &StateFacts, is_importing: bool) -> Vec<Finding> {
     let around = &facts.surroundings;
     if let Some(place) = &around.state_from_before_stages {
         return vec![Finding::FromBeforeStages(place.clone())];
+    }
+    if !around.unlisted_stages.is_empty() {
+        return vec![Finding::UnlistedStages(around.unlisted_stages.clone())];
     }
     let suspects_terraform = !is_importing && !around.has_asked_backend;
     let terraform = |name: &String, is_certain| Finding::TerraformTrace {
@@ -426,7 +453,10 @@ fn left_behind(seen: &SeenState) -> Option<Finding> {
     match seen.contents {
         _ if seen.stage == StageMatch::Other => None,
         StateContents::NoRecords => None,
-        StateContents::Gone => Some(Finding::Vanished(place)),
+        StateContents::Gone => Some(Finding::Vanished {
+            place,
+            is_certain: seen.stage == StageMatch::Same,
+        }),
         // With other tags or another server, this may be a new stage.
         StateContents::MayHaveRecords => Some(Finding::LeftBehind {
             place,

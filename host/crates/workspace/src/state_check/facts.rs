@@ -80,8 +80,8 @@ pub(crate) struct SeenState {
     pub(crate) other_workspace: Option<String>,
     pub(crate) id: String,
     pub(crate) transaction: u64,
-    /// When that transaction ended, or else when it began.
-    pub(crate) time: Option<u64>,
+    /// Whether somebody has chosen the selected state in its place since that transaction.
+    pub(crate) is_given_up: bool,
     /// Whether the history of this state no longer has all of that transaction.
     pub(crate) is_superseded: bool,
     pub(crate) had_records: bool,
@@ -134,5 +134,7 @@ pub(crate) struct Surroundings {
     pub(crate) lists_stages: bool,
     /// The state at the place without the stage's suffix, if it has records of no other stage.
     pub(crate) state_from_before_stages: Option<String>,
+    /// The stages that the root no longer lists, although their states have resources.
+    pub(crate) unlisted_stages: Vec<String>,
     pub(crate) reads_other_roots: bool,
 }

@@ -10,7 +10,8 @@ use crate::base::values::some_of;
 use crate::loader::backend::binding::OtherBackend;
 
 const START_EMPTY: &str = "to start with an empty state, run pravo state create";
-const NOT_TRUSTED: &str = "Plans read every object until an apply has stored what they find.";
+const LOST_RECORDS: &str = "An apply could create objects a second time, and overwrite passwords and \
+                            keys with earlier ones.";
 const OWN_STATE: &str = "another stage needs its own state: select $settings.state with a \
                          variable, or, only if this directory is a copy, move its pravo.state and \
                          .pravo away";
@@ -59,14 +60,8 @@ impl Finding {
             Self::Unchecked { reason, is_refused } => unchecked(reason, *is_refused),
 
             // The state is empty, but may not be new.
-            Self::Vanished(place) => Diagnostic::warning(
-                "state.missing",
-                format!("the state {place} is gone, and it had records when this checkout last saw it"),
-            )
-            .with_help(
-                "unless you mean to start over, restore it before you apply: its objects would be \
-                 created a second time",
-            ),
+            Self::Vanished { place, is_certain } => vanished(place, *is_certain, root),
+            Self::UnlistedStages(names) => unlisted_stages(state, names, root),
             Self::LeftBehind { place, is_certain } => left_behind(state, place, *is_certain),
             Self::FromBeforeStages(earlier) => {
                 from_before_stages(state, earlier, root.map(Root::workspace).unwrap_or_default())
@@ -114,35 +109,86 @@ impl Finding {
             // The state has transactions, but not those that this checkout has seen.
             Self::Replaced => replaced(
                 format!("the state {state} is not the one that this checkout saw there: it has been replaced"),
-                "if nobody has started over on purpose, restore the earlier state before you apply",
+                "if that was a mistake, put the earlier state back",
+                root,
             ),
             Self::RolledBack { last, seen } => replaced(
                 format!(
                     "the state {state} ends at transaction {last}, but this checkout has seen \
                      transaction {seen}"
                 ),
-                "an older copy has taken its place, so objects that were created since have no \
-                 records, and generated secrets have their earlier values. If the state is remote, \
-                 run pravo state backup --partial FILE before the next apply, in the checkout that \
+                "an older copy has taken its place, so put the newer state back if you can. If the \
+                 state is remote, first run pravo state backup --partial FILE in the checkout that \
                  has applied last: its cache may have what was lost",
-            )
-            .with_detail(NOT_TRUSTED),
+                root,
+            ),
             Self::Diverged(seen) => replaced(
                 format!("transaction {seen} of the state {state} is not the one that this checkout has seen"),
-                "an older copy has taken its place and was used, so objects that were created in \
-                 between have no records",
-            )
-            .with_detail(NOT_TRUSTED),
-            Self::Switched(earlier) => replaced(
-                format!("this checkout has used the state {earlier} so far, and {state} is another one"),
-                "check $settings.state before you apply",
+                "an older copy has taken its place and was used, so find out what the lost \
+                 transactions have changed",
+                root,
             ),
+            Self::Switched(earlier) => Diagnostic::warning(
+                "state.replaced",
+                format!("this checkout has used the state {earlier} so far, and {state} is another one"),
+            )
+            .with_help("check $settings.state before you apply"),
         }
     }
 }
 
-fn replaced(summary: String, help: &str) -> Diagnostic {
-    Diagnostic::warning("state.replaced", summary).with_help(help)
+/// `pravo state create`, for the root's stage or workspace.
+fn create_command(root: Option<&Root>) -> String {
+    match root.and_then(Root::stage) {
+        Some(stage) => format!("pravo state create --stage={stage}"),
+        None => {
+            let selection = root.map(files::workspace_prefix).unwrap_or_default();
+            format!("{selection}pravo state create")
+        }
+    }
+}
+
+fn vanished(place: &str, is_certain: bool, root: Option<&Root>) -> Diagnostic {
+    let summary =
+        format!("the state {place} is gone, and it had records when this checkout last saw it");
+    if !is_certain {
+        return Diagnostic::warning("state.missing", summary).with_help(
+            "if it was this stage's state, restore it before you apply: its objects would be \
+             created a second time",
+        );
+    }
+    Diagnostic::error("state.missing", summary)
+        .with_detail(
+            "An apply would create its objects a second time, with new passwords and keys.",
+        )
+        .with_help(format!(
+            "put the state back, or restore a backup with pravo state restore FILE\n\
+             to start with an empty state, run {}",
+            create_command(root)
+        ))
+}
+
+fn replaced(summary: String, advice: &str, root: Option<&Root>) -> Diagnostic {
+    Diagnostic::error("state.replaced", summary)
+        .with_detail(LOST_RECORDS)
+        .with_help(format!(
+            "{advice}\nto go on from this state and keep its records, run {}",
+            create_command(root)
+        ))
+}
+
+fn unlisted_stages(state: &str, names: &[String], root: Option<&Root>) -> Diagnostic {
+    let summary = format!(
+        "there is no state at {state}, and stages that are no longer listed still have resources: {}",
+        some_of(names, 10)
+    );
+    Diagnostic::error("state.left_behind", summary)
+        .with_detail("If a stage was renamed, an apply would create its objects a second time.")
+        .with_help(format!(
+            "a stage cannot be renamed: put its name back in $settings.stages, and keep using it or \
+             destroy it\nif this stage is new, run {}",
+            create_command(root)
+        ))
 }
 
 /// Adds `advice` to a warning about an empty state. If `is_certain`, the warning becomes an error

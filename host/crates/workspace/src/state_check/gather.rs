@@ -6,6 +6,7 @@ use pravo_model::state::{StateError, StateStore as _, StateView};
 use pravo_specification::Root;
 use pravo_state::RedbStore;
 
+use super::acceptance::Acceptance;
 use super::facts::{
     FoundTfstate, OwnStateFacts, PlaceMatch, SeenState, StageMatch, StateContents, StateFacts,
     Surroundings, TfstateLookup,
@@ -14,7 +15,7 @@ use super::known::{KnownPlace, KnownState, KnownStates, StageTags};
 use super::{StateCheck, files};
 use crate::base::blocking::blocking;
 use crate::loader::backend::binding::{BackendBinding, OtherBackend};
-use crate::parameters::workspaces::state_of;
+use crate::parameters::workspaces::{DEFAULT, state_of};
 use crate::sync::{SyncSetting, Syncer, is_cache};
 use crate::tfstate::backend::{Backend, TfstateSource};
 use crate::tfstate::format::Tfstate;
@@ -95,8 +96,10 @@ impl StateCheck<'_> {
         known: &KnownStates,
     ) -> Result<StateFacts, Error> {
         let mut facts = StateFacts::of(view)?;
+        let accepted = Acceptance::read(view)?;
         for earlier in known.iter() {
-            facts.seen.push(self.seen(earlier, view)?);
+            let seen = self.seen(earlier, accepted.as_ref(), view)?;
+            facts.seen.push(seen);
         }
         if facts.own.last_transaction.is_some() {
             return Ok(facts);
@@ -141,7 +144,12 @@ impl StateCheck<'_> {
     /// A state at another place is opened only if it could have been left behind: the selected
     /// state is empty, and the other one may belong to the same stage and workspace. Otherwise
     /// `contents` keeps its default, which assumes that there are records.
-    fn seen(self, known: &KnownState, view: &dyn StateView) -> Result<SeenState, StateError> {
+    fn seen(
+        self,
+        known: &KnownState,
+        accepted: Option<&Acceptance>,
+        view: &dyn StateView,
+    ) -> Result<SeenState, StateError> {
         let place = self.place();
         let last = view.last_transaction()?;
         let distance = match &known.place {
@@ -165,7 +173,7 @@ impl StateCheck<'_> {
             id: known.id.clone(),
             transaction: known.transaction,
             is_superseded: known.id == view.project_id() && !known.seen().is_in(view)?,
-            time: known.ended.or(known.begun),
+            is_given_up: accepted.is_some_and(|one| one.gives_up(known, &view.project_id())),
             had_records: known.has_records,
             contents: if may_be_left_behind {
                 self.contents(&known.place)
@@ -196,6 +204,26 @@ impl StateCheck<'_> {
             Ok(true) => StateContents::NoRecords,
             _ => StateContents::MayHaveRecords,
         }
+    }
+
+    /// The stages that are no longer listed, and still have resources.
+    fn unlisted_stages(self, known: &KnownStates) -> Vec<String> {
+        let Some(stages) = self.root.stages() else {
+            return Vec::new();
+        };
+        if self.settings.state.has_stage_suffix {
+            return super::stage::unlisted_stages(self.loader, self.root, &self.settings.state);
+        }
+
+        // The settings name each state in their own way, so only this checkout's memory leads to
+        // the others. A remote state that it remembers may have been destroyed by a colleague.
+        known
+            .iter()
+            .filter(|known| known.has_records && known.place.file().is_some())
+            .filter(|known| known.workspace() != DEFAULT && !stages.contains(known.workspace()))
+            .filter(|known| self.contents(&known.place) == StateContents::MayHaveRecords)
+            .map(|known| known.workspace().to_owned())
+            .collect()
     }
 
     /// Looks around an empty state for signs that the root has a state somewhere else.
@@ -231,6 +259,7 @@ impl StateCheck<'_> {
                 self.root,
                 &self.settings.state,
             ),
+            unlisted_stages: self.unlisted_stages(known),
             reads_other_roots: !self.settings.roots.is_empty(),
         })
     }

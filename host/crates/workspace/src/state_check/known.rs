@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 
 use pravo_engine::SeenTransaction;
 use pravo_model::settings::{Location, StateSettings};
+use pravo_model::specification::Kind;
 use pravo_model::state::{StateError, StateView, Timestamp};
 use pravo_registry::ContentHash;
 use pravo_specification::Root;
@@ -226,7 +227,11 @@ impl KnownStates {
             transaction: last.id,
             begun,
             ended: last.ended,
-            has_records: !view.heads()?.is_empty(),
+            // The result of a data source can be read again, so losing it is no loss.
+            has_records: view
+                .heads()?
+                .iter()
+                .any(|(_, head)| head.kind == Kind::Resource),
         };
         if self.at(&seen.place) != Some(&seen) {
             let has_moved_here =

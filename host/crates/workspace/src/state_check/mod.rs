@@ -9,7 +9,7 @@
 //! | What is known? | `facts`, which `gather` collects from the stores, `known` and `files` |
 //! | What follows from it? | `decision`, a pure function. `tests` is its table of cases |
 //! | What is the user told? | `findings` |
-//! | What is read after a state has gone back in time? | `rollback` |
+//! | How does a team go on from a state that has lost transactions? | `acceptance` |
 //! | Is a project with a backend really new? | `first_state` |
 //! | Which stage does a state belong to? | `stage` |
 //! | What has become of Terraform's state since the import, and who owns it? | `predecessor` |
@@ -18,6 +18,7 @@
 //!
 //! Add a new case to the table in `tests` first.
 
+pub(crate) mod acceptance;
 mod decision;
 mod facts;
 mod files;
@@ -26,12 +27,11 @@ mod first_state;
 mod gather;
 mod known;
 pub(crate) mod predecessor;
-pub(crate) mod rollback;
 pub(crate) mod stage;
 #[cfg(test)]
 mod tests;
 
-use pravo_diag::{Diagnostic, SourceMap};
+use pravo_diag::{Diagnostic, Severity, SourceMap};
 use pravo_model::settings::{RootSettings, StateSettings};
 use pravo_model::state::{StateStore as _, StateView};
 use pravo_specification::Root;
@@ -45,6 +45,8 @@ use crate::sync::Syncer;
 use crate::tfstate::backend::Backend;
 use crate::{Error, Loader};
 
+pub(crate) const CREATE_COMMAND: &str = "state create";
+
 /// Checks that the state selected by a root's settings and tags is the intended one.
 #[derive(Clone, Copy)]
 pub(crate) struct StateCheck<'a> {
@@ -55,6 +57,13 @@ pub(crate) struct StateCheck<'a> {
     /// Whether the command imports existing objects. If so, finding a Terraform state is expected
     /// and is not reported.
     pub(crate) is_importing: bool,
+}
+
+/// What a check does about a state that has vanished, gone back in time or been replaced.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum OnLoss {
+    Refuse,
+    Warn,
 }
 
 /// Fails if the state has records, and the project names another backend than the one that they
@@ -129,11 +138,24 @@ impl StateCheck<'_> {
         }
     }
 
-    /// Returns warnings about the state, or fails if an empty state is certainly not a new one.
+    /// Returns warnings about the state. Fails if the state has lost transactions, or if it is empty
+    /// and certainly not a new one.
     pub(crate) fn check(self, view: &dyn StateView) -> Result<Vec<Diagnostic>, Error> {
+        self.check_code(view)?;
+        self.check_for_any_backend(view, OnLoss::Refuse)
+    }
+
+    /// Like [`StateCheck::check`], for a command that changes nothing. It still works on a state
+    /// that has lost transactions, so that the user can find out what is missing.
+    pub(crate) fn check_for_reading(self, view: &dyn StateView) -> Result<Vec<Diagnostic>, Error> {
+        self.check_code(view)?;
+        self.check_for_any_backend(view, OnLoss::Warn)
+    }
+
+    /// Fails if the state was applied with another backend or other files than the project has now.
+    fn check_code(self, view: &dyn StateView) -> Result<(), Error> {
         check_backend(self.loader, self.root, self.state, view)?;
-        tofu_files::check(self.loader.environment(), self.root, view)?;
-        self.check_for_any_backend(view)
+        tofu_files::check(self.loader.environment(), self.root, view)
     }
 
     /// Like [`StateCheck::check`], for a command that compares Terraform's backends itself.
@@ -144,6 +166,7 @@ impl StateCheck<'_> {
     pub(crate) fn check_for_any_backend(
         self,
         view: &dyn StateView,
+        on_loss: OnLoss,
     ) -> Result<Vec<Diagnostic>, Error> {
         if self.loader.purpose.is_test() {
             return Ok(Vec::new());
@@ -153,10 +176,22 @@ impl StateCheck<'_> {
         let purpose = CheckPurpose::Open {
             is_importing: self.is_importing,
         };
-        let mut warnings = self.judge(&facts, purpose)?;
+        let (losses, others): (Vec<_>, Vec<_>) = decide(&facts, purpose)
+            .findings
+            .into_iter()
+            .partition(Finding::is_loss);
+
+        // Another command in this checkout may have applied since `view` was taken. That looks like
+        // a rollback, but the state itself has all that the checkout remembers.
+        if !losses.is_empty() && !self.has_loss(&*self.state.view()?)? {
+            return Ok(Vec::new());
+        }
+        let mut warnings = self.conclude_losses(&losses, on_loss)?;
+        warnings.extend(self.conclude_findings(&others)?);
         if view.is_provisional() {
             return Ok(warnings);
         }
+
         // A warning is repeated until a command has written to this state.
         if warnings.is_empty() && facts.own.last_transaction.is_some() {
             known.remember(self.place(), self.root, view)?;
@@ -168,24 +203,64 @@ impl StateCheck<'_> {
         Ok(warnings)
     }
 
+    /// Converts findings about lost transactions to an error, or to warnings.
+    fn conclude_losses(
+        self,
+        losses: &[Finding],
+        on_loss: OnLoss,
+    ) -> Result<Vec<Diagnostic>, Error> {
+        let mut diagnostics: Vec<_> = losses
+            .iter()
+            .map(|loss| loss.diagnostic(&self.state.place(), Some(self.root)))
+            .collect();
+        for diagnostic in &mut diagnostics {
+            // A loss is accepted for one root at a time, never with a pattern.
+            if let Some(selected) = &self.loader.selected_as {
+                let in_root = format!("pravo -C {} state ", selected.name);
+                diagnostic.help = diagnostic.help.replace("pravo state ", &in_root);
+            }
+            if on_loss == OnLoss::Warn {
+                diagnostic.severity = Severity::Warning;
+            }
+        }
+        if on_loss == OnLoss::Warn || diagnostics.is_empty() {
+            return Ok(diagnostics);
+        }
+
+        // Saved results may be all that is left of the lost transactions.
+        let kept = self.state.kept_files()?;
+        diagnostics.extend(foreign_results(self.state, &kept));
+        diagnostics.extend(own_results(&kept));
+        Err(Error::new(diagnostics, SourceMap::new()))
+    }
+
     /// Fails if the facts forbid the purpose, and otherwise returns the warnings.
     pub(crate) fn judge(
         self,
         facts: &StateFacts,
         purpose: CheckPurpose<'_>,
     ) -> Result<Vec<Diagnostic>, Error> {
-        let findings = decide(facts, purpose).findings;
-        if let [finding @ Finding::StillInTerraform(_)] = findings.as_slice() {
+        self.conclude_findings(&decide(facts, purpose).findings)
+    }
+
+    fn conclude_findings(self, findings: &[Finding]) -> Result<Vec<Diagnostic>, Error> {
+        if let [finding @ Finding::StillInTerraform(_)] = findings {
             let error = finding.diagnostic(&self.state.place(), Some(self.root));
             return Err(Error::of(error.with_help(self.ways_to_start()?)));
         }
-        conclude(&findings, self.state, Some(self.root))
+        conclude(findings, self.state, Some(self.root))
     }
 
     /// Like [`StateCheck::check`], but reports the warnings directly, for a command that has no
     /// plan to attach them to.
     pub(crate) fn report(self, view: &dyn StateView) -> Result<(), Error> {
         self.loader.warn(&self.check(view)?);
+        note_absence(self.loader, &self.settings.state, self.state, view)
+    }
+
+    /// Like [`StateCheck::report`], with the checks of [`StateCheck::check_for_reading`].
+    pub(crate) fn report_for_reading(self, view: &dyn StateView) -> Result<(), Error> {
+        self.loader.warn(&self.check_for_reading(view)?);
         note_absence(self.loader, &self.settings.state, self.state, view)
     }
 
@@ -201,14 +276,14 @@ impl StateCheck<'_> {
         self.judge(&facts, CheckPurpose::Answer).map(drop)
     }
 
-    /// Remembers the state as this checkout has just written it. A state that has gone back in time
-    /// is not remembered while it still has outdated records, so that the warning is repeated.
+    /// Remembers the state as this checkout has just written it. If the state has lost transactions
+    /// during the run, the checkout keeps its earlier memory, which is the evidence for that.
     pub(crate) fn accept(self) {
         if self.loader.purpose.is_test() {
             return;
         }
         let noted = self.state.view().map_err(Error::from).and_then(|view| {
-            if self.outdated_reads(&*view)?.is_none() {
+            if view.last_transaction()?.is_some() && !self.has_loss(&*view)? {
                 KnownStates::read(self.loader).remember(self.place(), self.root, &*view)?;
             }
             Ok(())
@@ -226,9 +301,10 @@ impl StateCheck<'_> {
     }
 
     /// Remembers that the states which these tags used to select were abandoned on purpose.
-    pub(crate) fn start_over(self) {
-        KnownStates::read(self.loader).forget(self.root);
-        self.accept();
+    pub(crate) fn start_over(self) -> Result<(), Error> {
+        let mut known = KnownStates::read(self.loader);
+        known.forget(self.root);
+        Ok(known.remember(self.place(), self.root, &*self.state.view()?)?)
     }
 
     fn place(self) -> KnownPlace {

@@ -7,13 +7,17 @@ use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
 use pravo_model::settings::StateSettings;
+use pravo_model::specification::Kind;
 use pravo_model::state::{Annotation, AnnotationKey, StateError, StateStore as _, StateView};
 use pravo_specification::Root;
 use pravo_state::State;
 use serde::{Deserialize, Serialize};
 
+use crate::base::blocking::blocking;
 use crate::base::store::is_same_place;
-use crate::parameters::workspaces::{state_of, without_suffix};
+use crate::parameters::workspaces::{DEFAULT, state_of, without_suffix};
+use crate::sync::is_cache;
+use crate::tfstate::format::Tfstate;
 use crate::{Error, Loader};
 
 /// The stage that a state belongs to.
@@ -97,6 +101,49 @@ pub(crate) fn state_from_before_stages(
         }),
     };
     (!is_of_other_stage).then(|| state.to_string())
+}
+
+/// The stages that have resources in a state next to `own`, although the root does not list them.
+/// Such a stage was renamed, or taken off the list without a destroy.
+///
+/// The login may be limited to the stage's own state, so a failure to list or to read the others is
+/// no evidence.
+pub(crate) fn unlisted_stages(loader: &Loader, root: &Root, own: &StateSettings) -> Vec<String> {
+    let Some(stages) = root.stages().filter(|_| own.has_stage_suffix) else {
+        return Vec::new();
+    };
+    let written = without_suffix(own, stages.evaluated()).unwrap_or_else(|| own.clone());
+    let mut names = loader
+        .store(&written)
+        .ok()
+        .and_then(|state| blocking(|| State::workspaces(&state)).ok())
+        .unwrap_or_default();
+    names.push(DEFAULT.to_owned());
+    names.sort();
+    names.retain(|name| {
+        !stages.contains(name) && is_deployed(loader, &written, name).unwrap_or(false)
+    });
+    names
+}
+
+/// Whether `stage` has resources. `written` is the state as the settings name it.
+fn is_deployed(loader: &Loader, written: &StateSettings, stage: &str) -> Result<bool, Error> {
+    let state = loader.store(&state_of(written.clone(), stage))?;
+    let state = state.without_warnings();
+    let view = state.view()?;
+
+    // Without a suffix, the state may be from before the root had stages, or a listed stage's.
+    if stage == DEFAULT && stored_stage(&*view)?.as_deref() != Some(DEFAULT) {
+        return Ok(false);
+    }
+    // Terraform may have destroyed a synced workspace, which leaves pravo's records as they were.
+    if is_cache(&*view)? {
+        let backend = loader.followed_backend()?.unwrap_or_default();
+        let source = loader.open_backend(&backend, stage).map_err(Error::of)?;
+        return Ok(blocking(|| source.find())?.is_some_and(|text| !Tfstate::is_empty(&text)));
+    }
+    let heads = view.heads()?;
+    Ok(heads.iter().any(|(_, head)| head.kind == Kind::Resource))
 }
 
 /// The state of a listed stage, if its settings can be evaluated.

@@ -101,19 +101,21 @@ fn elsewhere(facts: &mut StateFacts) -> &mut SeenState {
 fn an_empty_state() {
     // To plan, and to plan an import.
     #[rustfmt::skip]
-    let cases: [(&str, Edit<StateFacts>, [&str; 2]); 23] = [
+    let cases: [(&str, Edit<StateFacts>, [&str; 2]); 25] = [
         ("new", |_| {}, ["", ""]),
         ("the files name a backend", |f| f.terraform = TfstateLookup::Expected("s3".into()), ["StillInTerraform!", ""]),
         ("the backend has a state", |f| f.terraform = imported().terraform, ["NotImported!", ""]),
         ("that state is empty", |f| { f.terraform = imported().terraform; found(f).is_empty = true }, ["", ""]),
-        ("it had records", |f| _ = seen(f), ["Vanished", "Vanished"]),
+        ("it had records", |f| _ = seen(f), ["Vanished!", "Vanished!"]),
         ("it had none", |f| seen(f).had_records = false, ["", ""]),
         ("the settings have changed", |f| _ = elsewhere(f), ["LeftBehind!", "LeftBehind!"]),
         ("the server has changed", |f| elsewhere(f).distance = PlaceMatch::OtherServer, ["LeftBehind", "LeftBehind"]),
         ("a new tag selects it", |f| elsewhere(f).stage = StageMatch::Compatible, ["LeftBehind", "LeftBehind"]),
         ("another stage", |f| elsewhere(f).stage = StageMatch::Other, ["", ""]),
         ("the earlier file is empty", |f| elsewhere(f).contents = StateContents::NoRecords, ["", ""]),
-        ("the earlier file is gone", |f| elsewhere(f).contents = StateContents::Gone, ["Vanished", "Vanished"]),
+        ("the earlier file is gone", |f| elsewhere(f).contents = StateContents::Gone, ["Vanished!", "Vanished!"]),
+        ("and a new tag selects this one", |f| { let seen = elsewhere(f); (seen.contents, seen.stage) = (StateContents::Gone, StageMatch::Compatible) }, ["Vanished", "Vanished"]),
+        ("a stage was renamed", |f| f.surroundings.unlisted_stages = vec!["prod".into()], ["UnlistedStages!", "UnlistedStages!"]),
         ("another workspace", |f| elsewhere(f).other_workspace = Some("dev".into()), ["OtherWorkspaces", ""]),
         ("the default file", |f| f.surroundings.default_file = Some("".into()), ["LeftBehind!", "LeftBehind!"]),
         ("the same with stages", |f| { f.surroundings.default_file = Some("".into()); f.surroundings.has_stages = true }, ["LeftBehind", "LeftBehind"]),
@@ -137,15 +139,18 @@ fn an_empty_state() {
 #[test]
 fn a_state_with_transactions() {
     #[rustfmt::skip]
-    let cases: [(&str, Edit<StateFacts>, &str); 10] = [
+    let cases: [(&str, Edit<StateFacts>, &str); 13] = [
         ("a fresh checkout", |_| {}, ""),
         ("as it was seen", |f| _ = seen(f), ""),
         ("a colleague has applied", |f| seen(f).transaction = 4, ""),
-        ("an older copy", |f| seen(f).transaction = 6, "RolledBack"),
-        ("an older copy that was used", |f| seen(f).is_superseded = true, "Diverged"),
-        ("another state", |f| seen(f).id = "other".into(), "Replaced"),
+        ("an older copy", |f| seen(f).transaction = 6, "RolledBack!"),
+        ("an older copy that was used", |f| seen(f).is_superseded = true, "Diverged!"),
+        ("another state", |f| seen(f).id = "other".into(), "Replaced!"),
+        ("in place of an empty one", |f| { let seen = seen(f); (seen.id, seen.had_records) = ("other".into(), false) }, ""),
+        ("a colleague has restored a backup", |f| { let seen = seen(f); (seen.transaction, seen.is_given_up) = (6, true) }, ""),
+        ("a colleague has started afresh", |f| { let seen = seen(f); (seen.id, seen.is_given_up) = ("other".into(), true) }, ""),
         ("another place", |f| _ = elsewhere(f), "Switched"),
-        ("an older copy in another place", |f| { let seen = elsewhere(f); (seen.id, seen.transaction) = ("own".into(), 6) }, "RolledBack"),
+        ("an older copy in another place", |f| { let seen = elsewhere(f); (seen.id, seen.transaction) = ("own".into(), 6) }, "RolledBack!"),
         ("it has moved here", |f| elsewhere(f).id = "own".into(), ""),
         ("another backend", |f| f.other_backend = other_backend(), "OtherBackend!"),
     ];

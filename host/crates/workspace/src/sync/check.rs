@@ -82,6 +82,12 @@ impl Syncer {
         Ok(warnings)
     }
 
+    /// Whether the next run that takes the locks has results of an earlier run to write. A run that
+    /// holds the locks has already tried that.
+    pub(crate) fn awaits_write(&self, view: &dyn StateView) -> Result<bool, Error> {
+        Ok(self.reading().position.is_some() && self.lacks_changes(view)?)
+    }
+
     /// Whether there are records that have not been written to Terraform's state.
     pub(crate) fn lacks_changes(&self, view: &dyn StateView) -> Result<bool, Error> {
         SyncSetting::read(view)?.map_or(Ok(false), |setting| setting.has_unwritten(view))

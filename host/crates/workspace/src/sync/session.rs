@@ -21,7 +21,7 @@ use crate::base::blocking::{block_on, blocking};
 use crate::base::values::some_of;
 use crate::tfstate::backend::owner::OwnerFile;
 use crate::tfstate::backend::target::TfstateTarget;
-use crate::tfstate::backend::{Backend, BackendKind};
+use crate::tfstate::backend::{Backend, BackendKind, TfstateSource};
 use crate::tfstate::format::origin::TfstateVersion;
 use crate::tfstate::format::{Tfstate, marker};
 
@@ -297,7 +297,14 @@ impl SyncSession {
                 &marker::marked(&version, &view.last_transaction()?.unwrap_or_default()),
             );
             let text = next.document.to_text();
+            let is_first_write = next.text.is_none();
             self.target.replace(next.text.replace(text.clone()), text)?;
+            if is_first_write
+                && let TfstateSource::Local { path, .. } = &self.target.source
+                && let Some(gitignore) = self.syncer.loader.gitignore()
+            {
+                gitignore.add_terraform_state(path);
+            }
             next.origin = Some(origin);
         }
         self.snapshot = next;

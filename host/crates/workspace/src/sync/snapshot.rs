@@ -13,6 +13,7 @@ use super::{COMMAND, SyncSetting, contents, upgrade};
 use crate::Error;
 use crate::parameters::workspaces;
 use crate::tfstate::backend::TfstateSource;
+use crate::tfstate::backend::owner::OwnerFile;
 use crate::tfstate::format::document::TfstateDocument;
 use crate::tfstate::format::origin::TfstateVersion;
 use crate::tfstate::format::{ENCRYPTED, Tfstate, marker};
@@ -75,8 +76,9 @@ impl TfstateSnapshot {
         };
 
         let recorded = TfstateVersion::read(view)?;
-        let is_default = self.workspace == workspaces::DEFAULT;
         let found = self.classify(recorded.as_ref(), &setting, source, view)?;
+        let is_recreated = matches!(found, Succession::Unrelated | Succession::Empty)
+            && self.is_recreated(recorded.as_ref(), source)?;
 
         let heads = view.heads()?;
         let stored = if heads.iter().all(|(_, head)| head.kind != Kind::Resource) {
@@ -89,7 +91,7 @@ impl TfstateSnapshot {
         self.written = setting.transaction;
         self.was_restored = matches!(found, Succession::Restored { .. });
 
-        let verdict = succession::decide(found, intent, is_default, stored);
+        let verdict = succession::decide(found, intent, is_recreated, stored);
         self.warning =
             (verdict == SuccessionVerdict::FollowAndWarn).then(|| succession::warning(&self.place));
         match verdict {
@@ -124,6 +126,24 @@ impl TfstateSnapshot {
             }
         }
         Ok(())
+    }
+
+    /// Whether the workspace of the `recorded` state has been deleted. Deleting a local workspace
+    /// removes its directory with the owner file, whereas replacing its state leaves that file. The
+    /// other backends keep the owner file either way, so there the two cannot be told apart.
+    fn is_recreated(
+        &self,
+        recorded: Option<&TfstateVersion>,
+        source: &TfstateSource,
+    ) -> Result<bool, Error> {
+        match recorded {
+            Some(recorded)
+                if self.workspace != workspaces::DEFAULT && source.remote().is_none() =>
+            {
+                Ok(OwnerFile::read(source, recorded)?.is_none())
+            }
+            _ => Ok(false),
+        }
     }
 
     /// Works out how this version relates to the version that pravo has `recorded`.

@@ -7,6 +7,7 @@
 use pravo_diag::{Diagnostic, codes};
 
 use super::COMMAND;
+use crate::parameters::workspaces::DEFAULT;
 
 pub(super) const ABSENT: &str = codes::TFSTATE_ABSENT;
 
@@ -61,13 +62,12 @@ pub(super) enum SuccessionVerdict {
     Refuse,
 }
 
-/// Decides what to do with the state that was `found`. `is_default` says whether this is the
-/// default workspace. Any other workspace can be deleted and created again, which gives it another
-/// lineage.
+/// Decides what to do with the state that was `found`. `is_recreated` says that the workspace has
+/// evidently been deleted and created again, which gives it another lineage.
 pub(super) fn decide(
     found: Succession,
     intent: SyncIntent,
-    is_default: bool,
+    is_recreated: bool,
     stored: StoreContents,
 ) -> SuccessionVerdict {
     use Succession::{Empty, Later, NeverWritten, NoState, NoWorkspace, Restored, Unrelated};
@@ -80,7 +80,7 @@ pub(super) fn decide(
         | (NoState | NoWorkspace | Empty, SyncIntent::StartAfresh, StoreContents::Objects) => {
             SuccessionVerdict::Follow
         }
-        (Unrelated | Empty, ..) if !is_default => SuccessionVerdict::FollowAndWarn,
+        (Unrelated | Empty, ..) if is_recreated => SuccessionVerdict::FollowAndWarn,
         (Restored { .. } | Unrelated, SyncIntent::CatchUp, _) => SuccessionVerdict::Follow,
         _ => SuccessionVerdict::Refuse,
     }
@@ -127,7 +127,10 @@ pub(super) fn refusal(
             format!("the workspace {workspace:?} has been deleted: there is no Terraform state at {place}"),
             &format!("workspace new {workspace}"),
         ),
-        _ => absent(format!("the Terraform state {place} is missing or empty"), "pravo state create"),
+        _ => {
+            let selection = if workspace == DEFAULT { String::new() } else { format!("TF_WORKSPACE='{workspace}' ") };
+            absent(format!("the Terraform state {place} is missing or empty"), &format!("{selection}pravo state create"))
+        }
     }
 }
 
@@ -151,31 +154,31 @@ mod tests {
         let replaced = [Refuse, Follow, Refuse, Refuse];
         let kept = [Refuse, Refuse, Rewrite, Refuse];
         let dropped = [Follow, Follow, Rewrite, Follow];
-        for (found, is_default, stored, expected) in [
-            (Succession::Later, true, Objects, [Follow; 4]),
-            (restored, false, Objects, replaced),
-            (Succession::Unrelated, true, Objects, replaced),
-            (Succession::Unrelated, false, Objects, [Warn; 4]),
+        for (found, is_recreated, stored, expected) in [
+            (Succession::Later, false, Objects, [Follow; 4]),
+            (restored, true, Objects, replaced),
+            (Succession::Unrelated, false, Objects, replaced),
+            (Succession::Unrelated, true, Objects, [Warn; 4]),
             (
                 Succession::NeverWritten,
-                true,
+                false,
                 UnwrittenResults,
                 [Rewrite; 4],
             ),
-            (Succession::Empty, true, Objects, missing),
+            (Succession::Empty, false, Objects, missing),
             (
                 Succession::Empty,
-                false,
+                true,
                 Objects,
                 [Warn, Warn, Rewrite, Follow],
             ),
-            (Succession::NoState, true, Objects, missing),
-            (Succession::NoState, true, UnwrittenResults, kept),
-            (Succession::NoWorkspace, false, Objects, missing),
-            (Succession::NoWorkspace, false, NoObjects, dropped),
+            (Succession::NoState, false, Objects, missing),
+            (Succession::NoState, false, UnwrittenResults, kept),
+            (Succession::NoWorkspace, true, Objects, missing),
+            (Succession::NoWorkspace, true, NoObjects, dropped),
         ] {
             let verdicts = [Ordinary, CatchUp, Write, StartAfresh]
-                .map(|intent| decide(found, intent, is_default, stored));
+                .map(|intent| decide(found, intent, is_recreated, stored));
             assert_eq!(verdicts, expected, "{found:?}");
         }
     }

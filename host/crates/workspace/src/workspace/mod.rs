@@ -25,7 +25,7 @@ use crate::loader::operator::StateOperator;
 use crate::root::UnlinkedRoot;
 use crate::root::roots::OtherRoots;
 use crate::root::state::open_own_state;
-use crate::state_check::{self, StateCheck};
+use crate::state_check::{self, CREATE_COMMAND, StateCheck, acceptance};
 use crate::sync::{SyncIntent, Syncer, current_view};
 use crate::{Error, LoadedRoot, Loader};
 
@@ -277,22 +277,44 @@ impl Workspace {
         }
     }
 
-    /// Creates an empty state even if there are signs that another one exists. The decision is
-    /// stored in the state, so it applies to every checkout.
+    /// Creates an empty state even if there are signs that another one exists, or accepts a state
+    /// that has gone back in time or been replaced. The decision is stored in the state, so it
+    /// applies to every checkout.
     #[doc(hidden)]
-    pub async fn create_state(&self) -> Result<&State, Error> {
-        const COMMAND: &str = "state create";
+    pub async fn create_state(&self) -> Result<CreatedState<'_>, Error> {
         self.loader.trust().allow_state_changes()?;
+        let check = self.state_check();
+        let accepted = vec![acceptance::annotation(&self.settings().state, &self.store)];
+
         // `create` deals with a store that cannot be viewed.
         let last = self.store.view().and_then(|view| view.last_transaction());
-        match Syncer::active(&self.store) {
+        let created = match Syncer::active(&self.store) {
             Some(syncer) if matches!(last, Ok(None)) || syncer.absence().is_some() => {
-                let lock = syncer.lock_with(&self.store, COMMAND, SyncIntent::StartAfresh)?;
-                commit_annotated(&*lock.write()?, Vec::new(), Vec::new(), entry(COMMAND)).await?;
+                let lock =
+                    syncer.lock_with(&self.store, CREATE_COMMAND, SyncIntent::StartAfresh)?;
+                let entry = entry(CREATE_COMMAND);
+                commit_annotated(&*lock.write()?, Vec::new(), accepted, entry).await?;
+                CreatedState::Empty(&self.store)
             }
-            _ => self.store.create().await?,
-        }
-        self.state_check().start_over();
-        Ok(&self.store)
+            None if matches!(last, Ok(Some(_))) && check.has_loss(&*self.store.view()?)? => {
+                check.accept_loss().await?;
+                CreatedState::Accepted(&self.store)
+            }
+            _ => {
+                self.store.create(accepted).await?;
+                CreatedState::Empty(&self.store)
+            }
+        };
+        check.start_over()?;
+        Ok(created)
     }
+}
+
+/// What `pravo state create` has done.
+#[doc(hidden)]
+pub enum CreatedState<'a> {
+    /// It has created this empty state.
+    Empty(&'a State),
+    /// It has accepted this state as it is, although it lacks what the checkout has seen.
+    Accepted(&'a State),
 }

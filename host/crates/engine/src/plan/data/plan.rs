@@ -93,6 +93,17 @@ impl Plan {
         !self.document.has_changes() && self.published().is_empty() && self.outputs().is_empty()
     }
 
+    /// Whether a synced Terraform state lacks the results of an earlier run, which the apply writes
+    /// there. The engine only carries this.
+    pub fn writes_earlier_results(&self) -> bool {
+        self.content.writes_earlier_results
+    }
+
+    /// See [`Plan::writes_earlier_results`].
+    pub fn set_writes_earlier_results(&mut self, writes: bool) {
+        self.content.writes_earlier_results = writes;
+    }
+
     /// Why it has read objects that no edit reaches.
     #[doc(hidden)]
     pub fn extra_reads(&self) -> &[ExtraReads] {
@@ -445,6 +456,9 @@ pub(crate) struct Content {
     pub(crate) extra_reads: Vec<ExtraReads>,
     #[serde(default, skip_serializing_if = "NeverRead::is_empty")]
     pub(crate) never_read: NeverRead,
+    /// See [`Plan::writes_earlier_results`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) writes_earlier_results: bool,
     #[serde(default, skip_serializing_if = "DeletionReasons::is_empty")]
     pub(crate) deletion_reasons: DeletionReasons,
     /// `None` if the state has the same ones.

@@ -272,6 +272,9 @@ fn change_of(node: &mut Node) -> Option<ResourceChange> {
         &visited.sensitive_after,
         &visited.set_elsewhere,
     ]);
+    // The records of earlier releases have no marks on the checksums of their secrets.
+    let checksums = pravo_secrets::checksum_attributes(&visited.before, &sensitive);
+    let sensitive = marks::union([&sensitive, &checksums]);
     Some(ResourceChange {
         address: node.address.clone(),
         previous: node.previous.clone(),

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use pravo_model::specification::Kind;
 use pravo_model::{Path, PathStep, Value};
 use pravo_secrets::classifier::names_ordinary;
-use pravo_secrets::{Copies, FRAGMENT};
+use pravo_secrets::{Copies, FRAGMENT, Secrets};
 
 use super::Subject;
 use crate::bodies::Body;
@@ -149,6 +149,7 @@ impl Subject {
         let mut found = Vec::new();
         for (name, value) in unmarked.as_map().into_iter().flatten() {
             let search = CopySearch {
+                secrets: &secrets,
                 copies: &copies,
                 for_names: for_names.as_ref().unwrap_or(&copies),
                 configured: texts(shown.attribute(name)).into_iter().collect(),
@@ -178,6 +179,7 @@ fn ordinary_words<'v>(name: &str, value: &'v Value) -> Vec<&'v str> {
 
 /// The search for copies in one attribute.
 struct CopySearch<'a> {
+    secrets: &'a Secrets,
     copies: &'a Copies,
     /// Like `copies`, but without the [`ordinary_words`]. This is for attributes such as `id` and
     /// `name`.
@@ -201,7 +203,8 @@ impl CopySearch<'_> {
         }
     }
 
-    /// Whether the value of the attribute or key `name` contains a secret anywhere.
+    /// Whether the value of the attribute or key `name` contains a secret, or its checksum,
+    /// anywhere.
     fn holds_copy(&self, name: &str, value: &Value) -> bool {
         match value {
             Value::String(text) => {
@@ -210,7 +213,8 @@ impl CopySearch<'_> {
                 } else {
                     self.copies
                 };
-                !self.configured.contains(text.as_str()) && copies.occur_in(name, text)
+                !self.configured.contains(text.as_str())
+                    && (copies.occur_in(name, text) || self.secrets.have_checksum(text))
             }
             Value::Number(number) => {
                 let digits = number.to_string();

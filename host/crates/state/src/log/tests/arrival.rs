@@ -42,7 +42,11 @@ fn in_file(machine: &Arc<Machine>, keys: &[&str]) -> State {
 fn a_destination_is_refused_until_the_move_or_restore_is_repeated() {
     let source = Memory::holding(&["a"]);
     let backup = fresh(&source).backup().unwrap().0;
-    let restore = |target: &State| target.restore(&backup, "backup", |head| head).map(drop);
+    let restore = |target: &State| {
+        target
+            .restore(&backup, "backup", |head| head, Vec::new())
+            .map(drop)
+    };
     let move_to = |target: &State| wait(fresh(&source).move_to(target));
     for (operation, final_format) in [(&restore as &dyn Fn(&State) -> _, 2), (&move_to, 1)] {
         let target = cut_off(operation);
@@ -69,7 +73,7 @@ fn a_first_apply_that_was_interrupted_leaves_no_mark() {
 fn a_move_whose_destination_was_taken_can_be_abandoned() {
     let source = Memory::holding(&["a"]);
     let target = cut_off(|target| wait(fresh(&source).move_to(target)));
-    wait(fresh(&target).create()).unwrap();
+    wait(fresh(&target).create(Vec::new())).unwrap();
     assert_eq!(
         (names(&fresh(&target)).unwrap(), format(&target)),
         (String::new(), 1.into())
@@ -105,7 +109,7 @@ fn a_file_is_marked_before_the_source_is_frozen() {
         if is_repeated {
             wait(fresh(&source).move_to(&target))
         } else {
-            wait(target.create())
+            wait(target.create(Vec::new()))
         }
         .unwrap();
         assert_eq!(

@@ -283,7 +283,9 @@ fn a_writer_that_was_paused_across_a_prune_or_a_restore_gets_no_acknowledgement(
     };
     let restore: Meanwhile = |store, backup| {
         store.contents().objects.clear();
-        fresh(store).restore(backup, "backup", |head| head).unwrap();
+        fresh(store)
+            .restore(backup, "backup", |head| head, Vec::new())
+            .unwrap();
     };
     let start_anew: Meanwhile = |store, _| {
         store.contents().objects.clear();
@@ -360,7 +362,12 @@ fn no_number_becomes_free_and_older_releases_are_kept_out() {
     assert!(entries(&store).starts_with(&taken) && format(&store) == 2);
     let restored = Memory::default();
     fresh(&restored)
-        .restore(&fresh(&store).backup().unwrap().0, "backup", |head| head)
+        .restore(
+            &fresh(&store).backup().unwrap().0,
+            "backup",
+            |head| head,
+            Vec::new(),
+        )
         .unwrap();
     assert!(entries(&restored).first() > entries(&store).last() && format(&restored) == 2);
 }
@@ -396,11 +403,11 @@ fn a_restore_carries_everything_and_can_be_interrupted_anywhere() {
     for writes in 0..5 {
         let target = Memory::default();
         target.contents().writes_left = Some(writes);
-        let _ = fresh(&target).restore(&backup, "backup", |head| head);
+        let _ = fresh(&target).restore(&backup, "backup", |head| head, Vec::new());
         target.contents().writes_left = None;
         if names(&fresh(&target)).as_deref() != Ok("a") {
             fresh(&target)
-                .restore(&backup, "backup", |head| head)
+                .restore(&backup, "backup", |head| head, Vec::new())
                 .unwrap();
         }
         assert_eq!(
@@ -412,7 +419,7 @@ fn a_restore_carries_everything_and_can_be_interrupted_anywhere() {
     let unchanged = store.contents().objects.clone();
     assert_eq!(
         fresh(&store)
-            .restore(&backup, "backup", |head| head)
+            .restore(&backup, "backup", |head| head, Vec::new())
             .unwrap_err()
             .message,
         "the state test is not empty: it is at transaction 4"
@@ -422,7 +429,7 @@ fn a_restore_carries_everything_and_can_be_interrupted_anywhere() {
     (0..backup.len()).step_by(7).for_each(|length| {
         assert!(
             fresh(&empty)
-                .restore(&backup[..length], "backup", |head| head)
+                .restore(&backup[..length], "backup", |head| head, Vec::new())
                 .is_err()
         )
     });

@@ -293,6 +293,21 @@ fn every_run_says_that_a_removed_key_still_opens_the_state() {
 }
 
 #[test]
+fn nothing_is_written_for_a_removed_key() {
+    let (store, machine) = (Memory::default(), Machine::new());
+    let with = |keys: &[&str]| machine.open_with(&store, keys, TERM);
+    transact(&with(&["ours", "theirs"]), [result("a")]);
+
+    let refusal = with(&["ours"]).lock("apply").err().unwrap();
+    assert!(refusal.help.contains("run pravo state rekey"), "{refusal}");
+    transact(&with(&["theirs", "ours", "new"]), [result("b")]);
+
+    with(&["ours"]).rekey(true).unwrap();
+    transact(&with(&["ours"]), [result("c")]);
+    assert_eq!(names(&with(&["ours"])).unwrap(), "abc");
+}
+
+#[test]
 fn damage_is_found_before_a_rekey_or_a_move_changes_anything() {
     let (store, machine) = (Memory::holding(&["a"; 20]), Machine::new());
     transact(&fresh(&store), [result("b")]);

@@ -25,7 +25,7 @@ fn in_file(machine: &Arc<Machine>, keys: &[&str]) -> State {
 fn restored(backup: &[u8]) -> State {
     let store = Memory::default();
     fresh(&store)
-        .restore(backup, "backup", |head| head)
+        .restore(backup, "backup", |head| head, Vec::new())
         .unwrap();
     fresh(&store)
 }

@@ -15,6 +15,7 @@ use pravo_model::schema::ProviderSchema;
 use pravo_model::state::{Object, Record};
 use pravo_model::{Path, PathStep, Type, Value, json};
 use pravo_registry::{Cache, Inventory, LockFile, Package};
+use pravo_secrets::checksum_attributes;
 use pravo_terraform::config::BUILTIN_PROVIDER;
 use serde_json::Value as Json;
 
@@ -105,6 +106,8 @@ impl Schemas {
                 None => every_attribute(object),
             };
             object.sensitive.extend(more);
+            let checksums = checksum_attributes(&attributes(object), &object.sensitive);
+            object.sensitive.extend(checksums);
             object.sensitive.sort();
             object.sensitive.dedup();
         }

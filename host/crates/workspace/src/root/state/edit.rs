@@ -5,12 +5,14 @@ use std::collections::BTreeSet;
 use pravo_diag::{Diagnostic, codes};
 use pravo_model::pattern::is_beside_module;
 use pravo_model::state::{Change, Record, StateCommand, StateStore as _, StateView};
-use pravo_model::{Address, Prefixes};
+use pravo_model::{Address, Path, Prefixes, Value, json};
 use pravo_terraform::tree::is_project;
 
 use super::{RootState, commit, no_record};
 use crate::Error;
 use crate::base::store::entry;
+use crate::base::values::{attributes, from_json};
+use crate::providers::records::Schemas;
 
 /// A record or an intent that was removed from the state.
 #[non_exhaustive]
@@ -67,15 +69,16 @@ impl RootState {
         Ok(moves)
     }
 
-    /// Moves a record or a group to the state of another root. Returns the moves, and a warning if
-    /// that state is less well protected.
+    /// Moves a record or a group to the state of another root. Returns the old and the new address
+    /// of each record.
     pub async fn transfer_records(
         &self,
         from: &Address,
         target: &Self,
         to: &Address,
-    ) -> Result<(Vec<(Address, Address)>, Vec<Diagnostic>), Error> {
+    ) -> Result<Vec<(Address, Address)>, Error> {
         let state = self.writable()?;
+        target.loader.refuse_state_in_git(&target.settings)?;
         let target = target.writable()?;
         let has_same_key = || {
             state
@@ -96,24 +99,58 @@ impl RootState {
             !(has_modules
                 && is_beside_module(from, &record.address, record.head.kind, &record.type_name))
         };
-        let moves = state
+        // A state that cannot be viewed is frozen for an interrupted move, which has to be finished,
+        // or has a problem that the transfer reports.
+        if !state.keys().is_empty()
+            && target.keys().is_empty()
+            && let Ok(view) = state.view()
+            && let Some(address) = self.first_with_secret(&*view, from)?
+        {
+            let summary = format!(
+                "nothing was moved: {address} has sensitive values, and the state {target} is not \
+                 encrypted, unlike {state}"
+            );
+            return Err(Error::of(Diagnostic::error("state.unencrypted", summary).with_help(
+                "add encryption.keys to $settings.state of that root; if it already has a state, \
+                 run pravo state rekey there",
+            )));
+        }
+        Ok(state
             .transfer_selected(from, target, to, is_selected)
-            .await?;
+            .await?)
+    }
 
-        let warning = (!state.keys().is_empty() && target.keys().is_empty()).then(|| {
-            Diagnostic::warning(
-                "state.unencrypted",
-                format!("the state {target} is not encrypted, unlike {state}"),
-            )
-            .with_detail(
-                "It now holds the moved records in plain text, including their sensitive values.",
-            )
-            .with_help(
-                "add encryption.keys to $settings.state of that root, and run pravo state rekey \
-                 there",
-            )
-        });
-        Ok((moves, warning.into_iter().collect()))
+    /// The first record at or below `from` that has a sensitive value, or whose provider instance
+    /// has one in its stored configuration, which moves along with the record.
+    fn first_with_secret(
+        &self,
+        view: &dyn StateView,
+        from: &Address,
+    ) -> Result<Option<Address>, Error> {
+        let instances_with_secrets: BTreeSet<Address> = view
+            .instances()?
+            .into_iter()
+            .filter(|(_, instance)| {
+                let config = json::parse(instance.config.as_bytes()).unwrap_or_default();
+                has_value_at(&from_json(&config), &instance.sensitive)
+            })
+            .map(|(address, _)| address)
+            .collect();
+
+        let schemas = Schemas::new(&self.loader);
+        for address in self.select(view, std::slice::from_ref(from))? {
+            let Some(record) = view.record(&address)? else {
+                continue;
+            };
+            let record = schemas.mark(record);
+            let has_secret = record
+                .objects()
+                .any(|object| has_value_at(&attributes(object), &object.sensitive));
+            if has_secret || instances_with_secrets.contains(&record.instance) {
+                return Ok(Some(address));
+            }
+        }
+        Ok(None)
     }
 
     /// Removes records or groups, and closes their intents, without destroying any object.
@@ -159,6 +196,15 @@ impl RootState {
         };
         found.into_iter().map(removed).collect()
     }
+}
+
+/// Whether one of the `paths` is set in `value`. A schema also marks the attributes that are not.
+fn has_value_at(value: &Value, paths: &[Path]) -> bool {
+    paths.iter().any(|path| match value.get(path) {
+        Some(found) => !found.is_null(),
+        // An element of a set cannot be looked up without the schema.
+        None => path.steps().len() > 1,
+    })
 }
 
 /// The addresses of the records at or below `address`. Fails if there are none.

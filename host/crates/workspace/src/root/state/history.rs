@@ -1,6 +1,7 @@
 //! Looks up transactions and earlier versions of records.
 
 use pravo_diag::Diagnostic;
+use pravo_engine::LaterMarks;
 use pravo_model::Address;
 use pravo_model::state::{Record, StateView, TransactionId};
 
@@ -21,7 +22,8 @@ pub fn existing(view: &dyn StateView, transaction: u64) -> Result<TransactionId,
     ))
 }
 
-/// Returns a record as it is now, or as it was after a transaction.
+/// Returns a record as it is now, or as it was after a transaction. An earlier version also has the
+/// sensitive marks of the later ones.
 pub fn record(
     view: &dyn StateView,
     address: &Address,
@@ -41,8 +43,9 @@ fn record_at(
     address: &Address,
     transaction: TransactionId,
 ) -> Result<Option<Record>, Error> {
+    let later_marks = LaterMarks::after(view, transaction)?;
     if let Some(record) = view.record_at(address, transaction)? {
-        return Ok(Some(record));
+        return Ok(Some(later_marks.add_to_record(address, record)));
     }
     let last = view
         .last_transaction()?
@@ -51,5 +54,6 @@ fn record_at(
     let Some((_, now)) = moves.into_iter().find(|(before, _)| before == address) else {
         return Ok(None);
     };
-    Ok(view.record_at(&now, transaction)?)
+    let record = view.record_at(&now, transaction)?;
+    Ok(record.map(|record| later_marks.add_to_record(&now, record)))
 }

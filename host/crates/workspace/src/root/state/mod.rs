@@ -12,7 +12,8 @@ use pravo_model::pattern::is_beside_module;
 use pravo_model::settings::{RootSettings, StateSettings};
 use pravo_model::specification::Kind;
 use pravo_model::state::{
-    AnnotationKey, Change, Record, StateStore as _, StateView, StateWriter, TransactionRecord,
+    AnnotationKey, Change, Record, StateStore as _, StateView, StateWriter, TransactionId,
+    TransactionRecord,
 };
 use pravo_model::{Address, Prefixes};
 use pravo_specification::Root;
@@ -26,7 +27,7 @@ use crate::loader::backend::init_file::InitFile;
 use crate::loader::operator::StateOperator;
 use crate::parameters::workspaces;
 use crate::parameters::workspaces::DEFAULT;
-use crate::state_check::{self, StateCheck, check_backend};
+use crate::state_check::{self, StateCheck, acceptance, check_backend};
 use crate::sync::Syncer;
 use crate::{Error, Loader};
 
@@ -211,11 +212,18 @@ impl RootState {
         self.store.allow_writing()?;
         let backup = self.store.backup_with(options)?;
         if !options.partial {
-            let warning =
-                state_check::rollback::outdated_backup(&self.loader, &self.settings, &self.store)?;
+            let warning = acceptance::outdated_backup(&self.loader, &self.settings, &self.store)?;
             self.loader.warn(warning.as_slice());
         }
         Ok(backup)
+    }
+
+    /// Restores a backup into an empty state, and returns its last transaction. Messages refer to
+    /// the backup as `what`. No checkout takes the restored state for an accidental rollback.
+    pub fn restore(&self, backup: &[u8], what: &str) -> Result<TransactionId, Error> {
+        let store = self.writable()?;
+        let accepted = vec![acceptance::annotation(&self.settings, store)];
+        Ok(store.restore(backup, what, pravo_engine::restored_head, accepted)?)
     }
 
     pub fn prune(&self, request: &mut Prune) -> Result<Pruned, Error> {

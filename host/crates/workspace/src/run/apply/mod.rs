@@ -142,6 +142,7 @@ impl Workspace {
 
     fn take_lock(&self, operation: Operation) -> Result<LockedWorkspace<'_>, Error> {
         self.loader.allow_apply()?;
+        self.loader.refuse_state_in_git(&self.settings().state)?;
         self.operator.restart_lock_timeout();
         let lock = blocking(|| match operation {
             Operation::Undo(transaction) => self.store.lock(&format!("undo {transaction}")),
@@ -241,9 +242,6 @@ impl PendingApply<'_> {
         // end, in case there is no change.
         let opening = memory.into_iter().chain(releases).chain(stage.clone());
         let publisher = Publisher::new(writer, opening.collect());
-        let outdated = workspace
-            .state_check()
-            .outdated_reads(&*workspace.view()?)?;
 
         let front_end: &dyn FrontEnd = match &origin {
             PlanOrigin::Planned(front_end) | PlanOrigin::Saved(front_end) => &**front_end,
@@ -278,12 +276,6 @@ impl PendingApply<'_> {
             }
             _ => Ok(()),
         };
-        let marked = match outdated {
-            Some(outdated) if publisher.has_transaction() => {
-                outdated.mark(&workspace.store, &*publisher).await
-            }
-            _ => Ok(()),
-        };
         // Under the lock, reading the state takes no request.
         let is_accepted =
             publisher.commits() > 0 && applied.as_ref().is_ok_and(Applied::is_complete);
@@ -295,12 +287,7 @@ impl PendingApply<'_> {
             .into_iter()
             .flatten()
             .collect();
-        let concluded = publisher
-            .conclude(last)
-            .await
-            .and(published)
-            .and(restored)
-            .and(marked);
+        let concluded = publisher.conclude(last).await.and(published).and(restored);
         if is_accepted && concluded.is_ok() {
             workspace.state_check().note_end(publisher.transaction().0);
         }

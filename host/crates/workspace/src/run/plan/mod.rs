@@ -96,7 +96,7 @@ impl CheckedPlan {
     /// Whether an apply would change nothing. The infrastructure matches the specification only if
     /// nothing is [held back](Self::held_back) either.
     pub fn is_empty(&self) -> bool {
-        self.plan.is_empty()
+        self.plan.is_empty() && !self.plan.writes_earlier_results()
     }
 
     /// The addresses that an apply would have to skip, for example because their provider points to
@@ -149,7 +149,7 @@ impl Workspace {
     ///
     /// # Errors
     /// If the specification, a policy file or a provider reports an error, if the providers do not
-    /// match the lock file, or if the state appears to be missing.
+    /// match the lock file, or if the state is missing, has gone back in time or was replaced.
     pub async fn plan(&self, options: &PlanOptions) -> Result<CheckedPlan, Error> {
         self.plan_for(PlanUse::Review, options).await
     }
@@ -219,6 +219,9 @@ impl Workspace {
         unmounted::check(self.root(), &*view, &plan.document)?;
         let unchecked = self.state_check().check_predecessor(&*view, &plan)?;
         plan.document.warnings.extend(unchecked);
+        if let Some(syncer) = Syncer::active(&self.store) {
+            plan.set_writes_earlier_results(syncer.awaits_write(&*view)?);
+        }
         let unlisted = super::request_lists::check_replacements(self, &plan)?;
         plan.document.warnings.extend(unlisted);
         let of_scripts = scripts::warning(self);
@@ -349,8 +352,7 @@ impl Workspace {
         Ok(Some(warning))
     }
 
-    /// Converts the options to the engine's. If the state has gone back in time, everything is
-    /// refreshed, whatever the options say.
+    /// Converts the options to the engine's.
     fn engine_options(
         &self,
         options: &PlanOptions,
@@ -359,7 +361,6 @@ impl Workspace {
         let mut departures = Departures::default();
         departures.forget.clone_from(&self.settings().forget);
         let refresh = match options.refresh {
-            _ if self.state_check().outdated_reads(state)?.is_some() => Refresh::All,
             Some(refresh) => refresh,
             None if self.settings().refresh_all => Refresh::All,
             None => Refresh::Aged,

@@ -4,10 +4,10 @@
 //! written in place: after a rename, a waiting run would use the old one. The new text is saved
 //! next to it first, and completes a write that was cut short.
 
-use std::fs::{self, File};
+use std::fs::{self, File, Permissions};
 use std::io::{self, ErrorKind};
 use std::os::fd::AsRawFd as _;
-use std::os::unix::fs::FileExt as _;
+use std::os::unix::fs::{FileExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -20,6 +20,8 @@ use crate::Error;
 use crate::tfstate::format::MAX_BYTES;
 
 const NEXT: &str = ".pravo-next";
+const PRIVATE: u32 = 0o600;
+const GROUP_MAY_WRITE: u32 = 0o020;
 
 pub(crate) struct LocalLock {
     path: PathBuf,
@@ -73,11 +75,34 @@ impl LocalLock {
         Ok(())
     }
 
+    /// Opens the state, and creates it if there is none.
+    ///
+    /// A new state is private, because it is going to hold secrets. But a umask that lets the group
+    /// write is how a team shares a directory, and colleagues' Terraform then needs the file too.
     fn open(&self) -> io::Result<File> {
         self.path.parent().map_or(Ok(()), fs::create_dir_all)?;
+        let is_new = !self.path.exists();
         let mut options = File::options();
         options.read(true).write(true).create(true).truncate(false);
-        options.open(&self.path)
+        let file = options.open(&self.path)?;
+
+        if is_new && file.metadata()?.permissions().mode() & GROUP_MAY_WRITE == 0 {
+            // Some file systems have no modes, which must not keep the state from being written.
+            if let Err(error) = file.set_permissions(Permissions::from_mode(PRIVATE)) {
+                tracing::debug!(%error, "the new state was not made private");
+            }
+        }
+        Ok(file)
+    }
+
+    /// Saves `text` as the state's backup. If the state is private, so is the backup.
+    fn back_up(&self, text: &str) -> io::Result<()> {
+        let backup = with_suffix(&self.path, ".backup");
+        if fs::metadata(&self.path)?.permissions().mode() & 0o777 == PRIVATE {
+            pravo_files::replace_private(&backup, text.as_bytes())
+        } else {
+            pravo_files::replace(&backup, text.as_bytes())
+        }
     }
 
     /// Completes a write that was cut short, from the text that was saved next to the state. A
@@ -115,8 +140,7 @@ impl LocalLock {
             return Ok(false);
         }
         if !found.is_empty() && !self.has_backup.load(Ordering::Relaxed) {
-            pravo_files::replace(&with_suffix(&self.path, ".backup"), found.as_bytes())
-                .map_err(self.failed("back up"))?;
+            self.back_up(&found).map_err(self.failed("back up"))?;
         }
         self.has_backup.store(true, Ordering::Relaxed);
         let next = with_suffix(&self.path, NEXT);

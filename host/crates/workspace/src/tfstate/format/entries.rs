@@ -317,9 +317,9 @@ impl NamedRecord<'_> {
         let private = Private::decode(&object.private);
         // pravo also marks values that it has found to be copies of secrets. Terraform would
         // plan to unmark those.
-        let sensitive: &[Path] = match body {
-            Some(body) if deposed.is_none() => &body.sensitive,
-            _ => &object.sensitive,
+        let sensitive = match body {
+            Some(body) if deposed.is_none() => body.sensitive.clone(),
+            _ => marks_without_checksums(object),
         };
         let identity = private
             .identity
@@ -503,4 +503,16 @@ pub(crate) fn unsettled(view: &dyn StateView) -> Result<Vec<Address>, Error> {
     addresses.sort();
     addresses.dedup();
     Ok(addresses)
+}
+
+/// The marks of an object, except for those on the checksums of its other attributes. Terraform
+/// does not hide a checksum.
+fn marks_without_checksums(object: &Object) -> Vec<Path> {
+    let mut marks = object.sensitive.clone();
+    if !marks.is_empty() {
+        let value = crate::base::values::attributes(object);
+        let checksums = pravo_secrets::checksum_attributes(&value, &[Path::root()]);
+        marks.retain(|path| !checksums.contains(path));
+    }
+    marks
 }
