@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use pravo_model::provider::ProviderBinding;
-use pravo_model::schema::Relation;
 use pravo_model::{Address, Value};
 
 use super::{ObjectPlace, RelationKeys, names};
@@ -58,6 +57,7 @@ pub(crate) struct ObjectDescription {
     pub(crate) contents: Option<String>,
     /// Whether it is in a service. Only then can it affect other objects.
     pub(crate) is_in_service: bool,
+    pub(crate) is_local_file: bool,
     /// The attribute `id` of an object in a service. Several objects may have the same.
     pub(crate) id: Option<String>,
     pub(crate) keys: RelationKeys,
@@ -115,6 +115,7 @@ impl ObjectDescription {
             },
             contents: contents.map(str::to_owned),
             is_in_service,
+            is_local_file: subject.is_local_file(),
             id: id.map(str::to_owned),
             keys: match side {
                 ObjectSide::Declared => RelationKeys::default(),
@@ -156,9 +157,12 @@ impl ObjectDescription {
             .map(|(side, object)| Self::stored(subject, record, side, object))
     }
 
-    /// Whether equal keys mean the same thing for both objects. Without locations, only a common
-    /// provider instance shows that.
+    /// Whether equal keys probably mean the same thing for both objects. That is enough for a
+    /// warning, a read or an order of steps. [`Self::is_in_same_place`] is the proof.
     pub(crate) fn is_near(&self, other: &Self) -> bool {
+        if self.is_local_file && other.is_local_file {
+            return true;
+        }
         self.place.may_be(&other.place)
             && (self.family.instance == other.family.instance
                 || self.place.is_comparable(&other.place))
@@ -172,10 +176,7 @@ impl ObjectDescription {
 
     /// Whether a declared identity or key tells this object from all other objects.
     pub(crate) fn is_identified(&self) -> bool {
-        self.identity().is_some()
-            || !self.is_in_service && self.keys.has(Relation::Overlaps)
-            || self.keys.has(Relation::Identity)
-            || self.keys.has(Relation::Link)
+        self.identity().is_some() || self.keys.names().next().is_some()
     }
 
     /// The attributes that the schema declares as its identity.

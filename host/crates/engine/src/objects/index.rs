@@ -97,10 +97,14 @@ impl ObjectIndex {
             positions.or_default().push(position);
         }
 
+        for key in object.keys.names() {
+            let positions = self.identities.entry(key.to_owned());
+            positions.or_default().push(position);
+        }
         if object.is_in_service && object.side != ObjectSide::Declared {
             self.add_relations(&object, position);
         } else {
-            // A local file can only overlap with other objects.
+            // A local file has no relations but its path.
             for key in lookup_keys(&object, Relation::Overlaps, Relation::Overlaps) {
                 self.related.entry(key).or_default().push(position);
             }
@@ -108,20 +112,8 @@ impl ObjectIndex {
         self.objects.push(object);
     }
 
-    /// Indexes the object at `position`, which is in a service, by its identities, hosts, relations
-    /// and ID.
+    /// Indexes the object at `position`, which is in a service, by its hosts, relations and IDs.
     fn add_relations(&mut self, object: &ObjectDescription, position: usize) {
-        for key in object
-            .keys
-            .get(Relation::Identity)
-            .chain(object.keys.get(Relation::Link))
-        {
-            self.identities
-                .entry(key.to_owned())
-                .or_default()
-                .push(position);
-        }
-
         let type_name = || Arc::clone(&object.family.type_name);
         let mut shared: Vec<_> = object.place.hosts().map(SharedKey::Host).collect();
         for relation in [Relation::GlobalId, Relation::Inside, Relation::Overlaps] {
@@ -226,6 +218,9 @@ impl ObjectIndex {
 
     /// The objects that are declared to be `object`, or to have a part in common with it. Like the
     /// other lookups of relations, this covers all sides, and may return an object twice.
+    ///
+    /// Their logins may lead to different accounts. [`ObjectDescription::is_same_object`] tells
+    /// which of them are known to be the same.
     pub(crate) fn same<'i>(
         &'i self,
         object: &ObjectDescription,

@@ -8,6 +8,9 @@ use pravo_model::schema::Relation;
 
 use crate::providers::subject::Subject;
 
+/// The relations whose keys name the object within its location.
+const NAMING: [Relation; 2] = [Relation::Identity, Relation::Link];
+
 /// The keys of one object, by relation. Two objects are related if they have matching keys. Keys
 /// may contain secrets, so they are never shown or stored.
 #[derive(Clone, Default)]
@@ -15,6 +18,8 @@ pub(crate) struct RelationKeys {
     known: BTreeSet<(Relation, String)>,
     /// The prefixes of the templates that wait for an unknown value.
     unknown: Vec<(Relation, String)>,
+    /// The names that stand for only a part of the object, because one template has yielded several.
+    parts: BTreeSet<String>,
 }
 
 impl RelationKeys {
@@ -27,6 +32,9 @@ impl RelationKeys {
         for template in subject.relations() {
             let relation = template.relation;
             let expansion = template.expand(object);
+            if NAMING.contains(&relation) && expansion.keys.len() > 1 {
+                keys.parts.extend(expansion.keys.iter().cloned());
+            }
             keys.known
                 .extend(expansion.keys.into_iter().map(|key| (relation, key)));
             if expansion.is_incomplete {
@@ -36,29 +44,24 @@ impl RelationKeys {
         keys
     }
 
-    /// The keys of a local file, which are its normalised paths. Another checkout may not have the
-    /// file at all, so two resources with one path only overlap.
+    /// The keys of a local file, which are its normalised paths. The code can restore all of a
+    /// file, so a path names it like a link, which holds no data.
     fn of_file(subject: &Subject, object: &Value) -> Self {
         let templates = subject
             .relations()
             .iter()
             .filter(|one| one.relation == Relation::Overlaps);
         let declared = templates.flat_map(|template| template.expand(object).keys);
-        let known = declared
-            .chain(subject.primary_identity(object))
-            .map(|path| {
-                let steps = Path::new(&path)
-                    .components()
-                    .filter(|step| *step != Component::CurDir);
-                (
-                    Relation::Overlaps,
-                    format!("file:{}", PathBuf::from_iter(steps).display()),
-                )
-            });
-        Self {
-            known: known.collect(),
-            unknown: Vec::new(),
+
+        let mut keys = Self::default();
+        for path in declared.chain(subject.primary_identity(object)) {
+            let steps = Path::new(&path).components();
+            let normalised: PathBuf = steps.filter(|step| *step != Component::CurDir).collect();
+            let key = format!("file:{}", normalised.display());
+            keys.known.insert((Relation::Link, key.clone()));
+            keys.known.insert((Relation::Overlaps, key));
         }
+        keys
     }
 
     /// The known keys for one relation, in sorted order.
@@ -96,10 +99,19 @@ impl RelationKeys {
         self.known.contains(&(Relation::Keeps, identity.to_owned()))
     }
 
-    /// Whether both objects have an identity or link key in common.
-    pub(crate) fn share_identity(&self, other: &Self) -> bool {
-        self.known
-            .intersection(&other.known)
-            .any(|(relation, _)| matches!(relation, Relation::Identity | Relation::Link))
+    /// The known keys that name the object, or a part of it.
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+        NAMING.into_iter().flat_map(|relation| self.get(relation))
+    }
+
+    pub(super) fn has_name(&self, key: &str) -> bool {
+        NAMING
+            .into_iter()
+            .any(|relation| self.known.contains(&(relation, key.to_owned())))
+    }
+
+    /// Whether a name stands for only one of several parts of the object.
+    pub(super) fn is_part(&self, key: &str) -> bool {
+        self.parts.contains(key)
     }
 }

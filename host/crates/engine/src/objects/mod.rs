@@ -8,7 +8,8 @@
 //! | Question | Module |
 //! |---|---|
 //! | What is known about one object? | `description`, with its `keys` |
-//! | Which objects are the same as this one, inside it, or overlap with it? | `index` |
+//! | Are two objects known to be the same? | `identity` |
+//! | Which objects may be the same as this one, inside it, or overlap with it? | `index` |
 //! | What do some deletions take with them? | `losses` |
 //! | What else may an update or a deletion change? | `effects` |
 //! | Are two objects on the same server? | `place` |
@@ -19,6 +20,7 @@
 mod description;
 pub(crate) mod effects;
 pub(crate) mod guard;
+mod identity;
 mod index;
 mod keys;
 pub(crate) mod losses;
@@ -27,6 +29,7 @@ pub(crate) mod owner;
 mod place;
 
 pub(crate) use self::description::{ObjectDescription, ObjectName, ObjectSide};
+pub(crate) use self::identity::is_same_object;
 pub(crate) use self::index::{LossReason, ObjectIndex};
 pub(crate) use self::keys::RelationKeys;
 pub(crate) use self::place::ObjectPlace;

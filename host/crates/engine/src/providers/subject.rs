@@ -273,12 +273,6 @@ impl Subject {
         self.identity(object)?.first()?.as_str().map(str::to_owned)
     }
 
-    /// Whether two values are known to describe one real object.
-    pub(crate) fn is_same_object(&self, left: &Value, right: &Value) -> bool {
-        self.identity(left)
-            .is_some_and(|left| Some(left) == self.identity(right))
-    }
-
     pub(crate) fn address(&self) -> &Address {
         &self.reporter.address
     }

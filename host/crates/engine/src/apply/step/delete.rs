@@ -10,6 +10,7 @@ use pravo_model::state::{Change, IntentAction, Status};
 use super::call::ChangeOutcome;
 use super::{RunningStep, StepOutcome};
 use crate::diagnostics::Failed;
+use crate::objects::is_same_object;
 use crate::providers::calls::ProviderCalls;
 use crate::providers::pool::RunningProvider;
 use crate::records::{CurrentObject, Handle};
@@ -138,7 +139,7 @@ impl RunningStep<'_> {
         let old = job.subject.restore(&deposed.object);
         let new = job.subject.restore_current(Some(record));
         if let Some(rest) = &rest
-            && job.subject.is_same_object(&old, &new)
+            && is_same_object(&job.subject, &old, &new)
         {
             return self.forget_deposed(key, rest.clone(), operation).await;
         }

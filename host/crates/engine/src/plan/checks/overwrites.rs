@@ -85,7 +85,7 @@ fn replacements_in_place<'d>(draft: &'d DraftPlan<'_>) -> impl Iterator<Item = D
     let is_in_place = |(new, change): &(&ObjectDescription, &VisitedNode)| {
         let old = draft.objects.get(&new.address, ObjectSide::Prior);
         change.action == Action::CreateThenDelete
-            && old.is_some_and(|old| old.keys.share_identity(&new.keys) && old.is_near(new))
+            && old.is_some_and(|old| old.deletion_removes(new))
     };
     draft.created().filter(is_in_place).map(|(new, _)| {
         let address = &new.address;

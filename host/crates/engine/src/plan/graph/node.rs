@@ -12,6 +12,7 @@ use pravo_model::state::Fingerprint;
 use pravo_model::{Address, Dependencies, Location, Path, Value};
 
 use crate::bodies::{Body, BodyRole};
+use crate::objects::is_same_object;
 use crate::providers::known_config::KnownConfig;
 use crate::providers::resemblance::Resemblance;
 use crate::providers::subject::Subject;
@@ -233,7 +234,7 @@ impl VisitedNode {
 
     /// Whether its identity is known to stay the same.
     pub(crate) fn keeps_identity(&self) -> bool {
-        self.subject.is_same_object(&self.before, &self.after)
+        is_same_object(&self.subject, &self.before, &self.after)
     }
 
     /// A visit that found nothing to do.

@@ -5,7 +5,7 @@ use pravo_diag::{Diagnostic, codes};
 use pravo_model::schema::ResourceFeatures;
 use pravo_model::{Name, Value};
 
-use crate::objects::names;
+use crate::objects::{is_same_object, names};
 use crate::providers::subject::Subject;
 use crate::records::CurrentObject;
 
@@ -20,9 +20,9 @@ pub(crate) fn for_replacement(
     config: &Value,
     planned: &Value,
 ) -> Result<Option<CurrentObject>, Diagnostic> {
-    let is_same_object = subject.is_same_object(&object.value, planned);
+    let keeps_identity = is_same_object(subject, &object.value, planned);
     with_settings(subject, object, config, |name| {
-        is_same_object
+        keeps_identity
             || object.value.attribute(name).is_null()
                 && config.attribute(name).as_bool() != Some(false)
     })

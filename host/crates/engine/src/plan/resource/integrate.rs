@@ -15,6 +15,7 @@ use super::examine::{
 use super::jobs::JobResult;
 use crate::bodies::Body;
 use crate::bodies::ignore_changes::ignored_differences;
+use crate::objects::is_same_object;
 use crate::plan::data::withheld::has_rules;
 use crate::plan::graph::node::{
     Node, NodeOutcome, ReadStatus, ReadWithOtherLogin, RecordWrite, RecordedLogin, VisitedNode,
@@ -355,10 +356,7 @@ impl Integrator<'_> {
         let is_retyped = matches!(source, PriorSource::Retyped { .. });
         let same_instance = record.is_none_or(|record| record.instance == visited.instance_address);
         visited.destroys_first = is_retyped
-            || same_instance
-                && visited
-                    .subject
-                    .is_same_object(&visited.before, &plan.planned);
+            || same_instance && is_same_object(&visited.subject, &visited.before, &plan.planned);
         visited.action = match plan.verdict {
             PlanVerdict::NoOp => Action::NoOp,
             PlanVerdict::Create if is_retyped => Action::DeleteThenCreate,
@@ -402,7 +400,7 @@ impl Integrator<'_> {
     ) -> Result<(), Diagnostic> {
         let subject = &visited.subject;
         if subject.identity(&plan.planned).is_none()
-            || subject.is_same_object(&visited.before, &plan.planned)
+            || is_same_object(subject, &visited.before, &plan.planned)
         {
             return Err(kept_in_replacement(subject));
         }
