@@ -82,6 +82,7 @@ pages! {
         pull_requests,
         reading_plans,
         remote_state,
+        renames,
         replacing_terraform,
         roots,
         sandbox,

@@ -44,11 +44,7 @@ fn a_rename_without_from_loses_no_object() {
     // One new name sorts before the old one, and one after it.
     for (old, new) in [("rules:", "acls:"), ("acls:", "grants:")] {
         root.edit(old, new);
-        let ran = root.apply();
-        assert!(
-            (ran.stdout + &ran.stderr).contains("$from"),
-            "nothing suggests $from"
-        );
+        root.apply().prints(&["0 added, 0 changed, 0 destroyed"]);
         assert_eq!(vault.read("sys/policies/acl?list=true"), all);
     }
     root.assert_settled();

@@ -15,6 +15,7 @@ mod prompts;
 mod reading;
 mod recovery;
 mod refresh;
+mod renames;
 mod saved;
 mod team;
 mod twin;

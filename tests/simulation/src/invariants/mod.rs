@@ -5,6 +5,7 @@ pub mod alarms;
 pub mod colleagues;
 pub mod data;
 pub mod plans;
+pub mod renames;
 pub mod state;
 pub mod targets;
 pub mod undo;

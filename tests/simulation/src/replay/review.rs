@@ -9,6 +9,7 @@ use pravo_model::plan::ResourceChange;
 use crate::history::{Options, Trouble};
 use crate::invariants::data::{check_deletion, check_password};
 use crate::invariants::plans::{check_plan, check_protection, check_rounds};
+use crate::invariants::renames::check_rename;
 use crate::invariants::targets::check_target;
 use crate::invariants::undo::{Checkpoint, check_forgotten};
 use crate::log::describe;
@@ -81,6 +82,7 @@ impl<'a> Command<'a> {
         let planned = self.planned_from(inventory);
         for change in &plan.document.changes {
             world.report(check_deletion(change, plan, project, options, inventory));
+            world.report(check_rename(change, plan, project, options, planned));
             world.report(check_target(change, project, options, planned));
             if round == 1 {
                 world.report(check_password(change, plan, project, inventory, world));

@@ -6,6 +6,7 @@ mod failed_commits;
 mod interrupts;
 mod random;
 mod regressions;
+mod renames;
 mod script;
 
 use std::ops::Range;

@@ -42,6 +42,7 @@ mod pure;
 mod reads;
 mod recovery;
 mod refreshes;
+mod renames;
 mod replacements;
 mod reuse;
 mod rounds;

@@ -88,6 +88,8 @@ async fn an_identity_that_changes_its_address_is_destroyed_first() {
     bench.script.remove("old");
     bench.script.set("new", named("x", 1));
     bench.script.set("user", user("new"));
+    // Otherwise, the record would move.
+    bench.options.replace = vec![super::scripted::address("old")];
     assert_eq!(changes(&mut bench).await, ["delete x", "create x"]);
 }
 
@@ -98,7 +100,7 @@ async fn replacements_that_swap_their_identities_destroy_first() {
     bench.script.set("b", creating_first(named("x", 2)));
     assert_eq!(
         changes(&mut bench).await,
-        ["delete x", "delete y", "create y", "create x"]
+        ["delete y", "delete x", "create y", "create x"]
     );
 }
 

@@ -64,6 +64,8 @@ pub(super) struct Struct {
     pub(super) depends_on: Vec<String>,
     /// What it depends on without reading it, as the rest of a block in Terraform's code.
     pub(super) whole_block: Vec<String>,
+    /// Whether it is in Terraform's language even without a `whole_block`.
+    is_in_block: bool,
     pub(super) meta: Meta,
 }
 
@@ -80,6 +82,11 @@ impl Struct {
 
     pub(super) fn with_whole_block(mut self, addresses: &[&str]) -> Self {
         self.whole_block = addresses.iter().copied().map(str::to_owned).collect();
+        self
+    }
+
+    pub(super) fn in_block(mut self) -> Self {
+        self.is_in_block = true;
         self
     }
 
@@ -102,6 +109,7 @@ fn plain(kind: Kind, type_name: &str) -> Struct {
         attributes: BTreeMap::new(),
         depends_on: Vec::new(),
         whole_block: Vec::new(),
+        is_in_block: false,
         meta: Meta::default(),
     }
 }
@@ -414,7 +422,7 @@ impl Scripted {
                 references: references.iter().map(|name| address(name)).collect(),
                 depends_on: body.depends_on.iter().map(|name| address(name)).collect(),
             };
-            if !body.whole_block.is_empty() {
+            if body.is_in_block || !body.whole_block.is_empty() {
                 events.push(Event::Relations(Box::new(Relations {
                     resource: address(&name),
                     after: Dependencies::default(),

@@ -3,6 +3,8 @@
 //! There is one for every address, so nodes are kept small. Data that only a visited node needs is
 //! boxed.
 
+use std::sync::Arc;
+
 use pravo_diag::Span;
 use pravo_model::front_end::Language;
 use pravo_model::plan::{Action, Reason};
@@ -29,6 +31,8 @@ pub(crate) struct Node {
     pub(crate) kind: Kind,
     /// Whether the specification has a body at this address.
     pub(crate) is_declared: bool,
+    /// The type of its body.
+    pub(crate) type_name: Option<Arc<str>>,
     pub(crate) role: BodyRole,
     pub(crate) storage: Storage,
     /// Whether its body has `prevent_destroy`.
@@ -278,6 +282,7 @@ impl Node {
             address,
             kind,
             is_declared: false,
+            type_name: None,
             role: BodyRole::Ordinary,
             storage: Storage::Service,
             is_protected: false,

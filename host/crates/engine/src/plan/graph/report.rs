@@ -24,6 +24,8 @@ pub(crate) struct PlanReport {
     pub(crate) drift: Vec<Drift>,
     pub(crate) errors: Vec<Diagnostic>,
     pub(crate) warnings: Vec<Diagnostic>,
+    /// Errors that a move may still resolve, so they count only in the last pass.
+    pub(crate) unless_moved: Vec<Diagnostic>,
     /// Errors that hold back single addresses.
     pub(crate) blocked: Vec<Diagnostic>,
     /// Records that belong to a different location than the one that their provider points to.

@@ -1,7 +1,7 @@
 //! Moves records to the new addresses that `$from` or the previous addresses of a body specify.
 //!
 //! The old address must no longer be in the specification, so a record never takes the place of
-//! another. Only `implied_moves` has that.
+//! another. Only `implied` does that.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -11,6 +11,7 @@ use pravo_model::front_end::Language;
 use pravo_model::specification::{Group, Kind, Move};
 use pravo_model::{Address, Prefixes, Segment};
 
+use super::positions::positions;
 use crate::bodies::Body;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{Node, NodeId};
@@ -252,6 +253,31 @@ impl DeclaredMoves {
             }
         }
     }
+}
+
+/// The address from which a `$from` or a `moved` block has brought the record of a node.
+pub(super) fn declared_origin<'n>(prior: &PriorState<'_>, node: &'n Node) -> Option<&'n Address> {
+    if prior.origins.contains_key(&node.address) {
+        None
+    } else {
+        node.previous.as_ref()
+    }
+}
+
+/// Whether a `$from` or a `moved` block has settled where the record of a node belongs.
+///
+/// A move that keeps the positions in a list, such as one of the list itself, says nothing about
+/// which element is which. Neither does the move that adding or removing `count` implies.
+pub(super) fn is_placed(prior: &PriorState<'_>, node: &Node) -> bool {
+    let Some(origin) = declared_origin(prior, node) else {
+        return false;
+    };
+    let first = Segment::Index(0);
+    if origin.below(&first) == node.address || node.address.below(&first) == *origin {
+        return false;
+    }
+    let new_positions = positions(&node.address);
+    new_positions.is_empty() || new_positions != positions(origin)
 }
 
 /// The moves as the state performs them, one after the other. A record whose new address is still

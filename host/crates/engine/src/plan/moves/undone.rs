@@ -1,7 +1,7 @@
 //! An undo moves records back, but does not change the specification. Whichever of the two
 //! addresses that has, the object must survive, even if nothing there mentions the move any more.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashSet};
 
 use pravo_model::plan::Action;
 use pravo_model::state::{StateError, TransactionId};
@@ -15,10 +15,10 @@ const MOST_SEARCHED: u64 = 100;
 
 /// Finds the new resources at one end of a move that a recent undo has reverted, if the plan
 /// deletes the record at the other end. Returns a map from the new node to the deleted one.
-pub(crate) fn find(draft: &DraftPlan<'_>) -> Result<HashMap<NodeId, NodeId>, StateError> {
+pub(crate) fn find(draft: &DraftPlan<'_>) -> Result<BTreeMap<NodeId, NodeId>, StateError> {
     let graph = &draft.graph;
     let state = draft.prior.view;
-    let mut sources = HashMap::new();
+    let mut sources = BTreeMap::new();
     let has = |action| {
         graph
             .iter()

@@ -21,6 +21,7 @@ use crate::plan::graph::node::{
     Node, NodeOutcome, ReadStatus, ReadWithOtherLogin, RecordWrite, RecordedLogin, VisitedNode,
 };
 use crate::plan::graph::report::PlanReport;
+use crate::plan::moves::positions::is_positional;
 use crate::providers::calls::{PlanVerdict, ResourcePlan};
 use crate::providers::instances::ProviderInstances;
 use crate::providers::known_config::KnownConfig;
@@ -344,7 +345,7 @@ impl Integrator<'_> {
     }
 
     /// Fills in the action and the planned values of `visited` from the provider's `plan`. Fails
-    /// for a replacement that `prevent_destroy` forbids.
+    /// for a replacement that `prevent_destroy` forbids, unless a move may still resolve that.
     fn take_plan(
         &mut self,
         visited: &mut VisitedNode,
@@ -378,7 +379,11 @@ impl Integrator<'_> {
                  is set",
                 body.address
             );
-            return Err(Diagnostic::error("plan.prevent_destroy", text));
+            let error = Diagnostic::error("plan.prevent_destroy", text);
+            if !self.may_be_resolved_by_move(visited, &plan.planned) {
+                return Err(error);
+            }
+            self.report.unless_moved.push(error);
         }
         if plan.verdict == PlanVerdict::Replace
             && body.meta.create_before_destroy
@@ -390,6 +395,15 @@ impl Integrator<'_> {
         visited.handle = plan.handle;
         visited.replace_paths = plan.replace_paths;
         Ok(())
+    }
+
+    /// Whether a later pass may find that a replacement is not needed, because the resource or one
+    /// of its dependencies has only exchanged its record with another resource.
+    fn may_be_resolved_by_move(&self, visited: &VisitedNode, planned: &Value) -> bool {
+        let subject = &visited.subject;
+        let gets_other_identity = (subject.has_declarations() || subject.is_local_file())
+            && !is_same_object(subject, &visited.before, planned);
+        gets_other_identity || self.node.waits.upstream.changes || is_positional(&self.node.address)
     }
 
     /// Turns the replacement of an object that is kept into a plain create.

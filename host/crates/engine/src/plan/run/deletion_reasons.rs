@@ -15,7 +15,7 @@ use pravo_secrets::overlap;
 use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::plan::data::plan::Plan;
 use crate::plan::data::withheld::may_be_withheld;
-use crate::plan::moves::generated::is_former;
+use crate::plan::moves::displaced::is_former;
 use crate::secrets::marks;
 
 /// How often a string may be compared with a secret, for all reasons of a plan together.
@@ -73,16 +73,16 @@ pub(super) fn explain(
     reasons
 }
 
-/// The explanation for generated values that are deleted because their owners are gone.
-fn without_owner(values: Vec<DeletedResource>) -> Explanation {
+/// The explanation for the records that have had to make way for others.
+fn without_owner(displaced: Vec<DeletedResource>) -> Explanation {
     let step = ReasonStep {
         depth: 0,
         kind: StepKind::Undeclared,
-        text: "the objects that the generated value belonged to are gone".to_owned(),
+        text: "its address now belongs to another object, and nothing else asks for it".to_owned(),
         places: Vec::new(),
     };
     Explanation {
-        addresses: values.into_iter().map(|value| value.address).collect(),
+        addresses: displaced.into_iter().map(|record| record.address).collect(),
         steps: vec![step],
     }
 }

@@ -103,7 +103,10 @@ async fn plan_deletions(
 
     for &(address, body) in &bodies {
         let Planner {
-            draft, dispatcher, ..
+            draft,
+            dispatcher,
+            left_out_objects,
+            ..
         } = planner;
         let id = draft.graph.enter(address, body.kind);
         let node = draft.graph.node_mut(id);
@@ -118,6 +121,9 @@ async fn plan_deletions(
                 .subject(&dispatcher.pool, body)
                 .map_err(Failure::of)?;
             draft.index_declared(address, &subject, &provider.instance.address, body);
+            if body.meta.prevent_destroy {
+                left_out_objects.add(&subject, &provider.instance.address, body);
+            }
         }
 
         if let Some(head) = draft
@@ -139,11 +145,9 @@ async fn plan_deletions(
     planner
         .draft
         .index_visited(planner.dispatcher.providers())?;
-    planner
-        .draft
-        .report
-        .errors
-        .extend(check_unapplied_moves(&planner.draft, &bodies));
+    let overlooked = check_unapplied_moves(&planner.draft, &bodies)
+        .or_else(|| check_renamed_protection(planner));
+    planner.draft.report.errors.extend(overlooked);
     planner.draft.report.errors.extend(check_relocated(
         &planner.draft.graph,
         planner.dispatcher.rules,
@@ -174,6 +178,19 @@ fn check_unapplied_moves(
         Diagnostic::error("plan.unapplied_move", text)
             .with_help("run pravo apply first, so that the records move to their new addresses"),
     )
+}
+
+/// Refuses to delete an object that a protected resource at another address asks for.
+fn check_renamed_protection(planner: &Planner<'_>) -> Option<Diagnostic> {
+    let options = planner.dispatcher.rules.options;
+    let (old, new) = planner
+        .left_out_objects
+        .overlooked_move(&planner.draft, options)?;
+    let text = format!(
+        "destroy refused: the object of {old} has moved to {new}, which has prevent_destroy; \
+         remove the setting from the specification to destroy the resource"
+    );
+    Some(Diagnostic::error("plan.prevent_destroy", text))
 }
 
 /// Fails if the destroy covers a recorded resource with `prevent_destroy`. Each body comes with the

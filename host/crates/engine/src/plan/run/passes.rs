@@ -185,7 +185,6 @@ async fn plan(
                         &mut planner.draft,
                         planner.dispatcher.providers(),
                         &request.options,
-                        settings.language,
                     )
                     .map_err(Failure::of)?;
                 // Until the moves are settled, a deletion may still turn out not to be one.

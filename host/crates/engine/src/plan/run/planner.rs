@@ -29,6 +29,7 @@ use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{HoldReason, NodeId, NodeOutcome};
 use crate::plan::graph::report::PlanReport;
 use crate::plan::moves::declared::{DeclaredMoves, move_with_instance};
+use crate::plan::moves::left_out::LeftOutObjects;
 use crate::plan::resource::decide::PlanRules;
 use crate::plan::resource::dispatch::{DispatchResult, Dispatcher};
 use crate::plan::resource::imports::{DeclaredImport, warn_of_duplicates};
@@ -75,6 +76,7 @@ pub(super) struct Planner<'a> {
     pub(super) dispatcher: Dispatcher<'a>,
     pub(super) answers: PendingAnswers,
     pub(super) moves: DeclaredMoves,
+    pub(super) left_out_objects: LeftOutObjects,
     /// The state's key for fingerprints.
     pub(super) key: [u8; 32],
     /// Collected only if tags or published values will be shown.
@@ -166,6 +168,7 @@ impl Participant for Planner<'_> {
         loop {
             while let Some(id) = self.ready.pop_front() {
                 self.fingerprint(id);
+                self.note_if_left_out(id);
                 let dispatched = self.dispatcher.dispatch(&mut self.draft, id);
                 self.conclude(id, dispatched);
             }
@@ -246,6 +249,7 @@ impl<'a> Planner<'a> {
             dispatcher,
             answers,
             moves: DeclaredMoves::default(),
+            left_out_objects: LeftOutObjects::default(),
             key,
             secrets: None,
             corrected_edges: EdgesByAddress::new(),
@@ -396,6 +400,7 @@ impl<'a> Planner<'a> {
         }
         node.is_declared = true;
         node.kind = body.kind;
+        node.type_name = Some(Arc::clone(&body.type_name));
         node.role = body.role;
         node.language = body.relations.language;
         let enqueued = self.enqueue(id, body);
@@ -520,6 +525,26 @@ impl<'a> Planner<'a> {
             node.fingerprint = Some(fingerprints.select(ignored));
         }
         node.body = Some(body);
+    }
+
+    /// Notes the object of a new or edited resource outside the targets, to which a record may have
+    /// to move.
+    fn note_if_left_out(&mut self, id: NodeId) {
+        let node = self.draft.graph.node(id);
+        let is_edited = matches!(
+            node.matched,
+            FingerprintMatch::Different | FingerprintMatch::Unknown
+        );
+        if is_edited
+            && node.kind == Kind::Resource
+            && !self.dispatcher.in_scope(&node.address)
+            && let Some((body, instance)) = node.body.as_ref().zip(node.instance.as_ref())
+            && let Some(subject) =
+                self.types
+                    .get(&(body.instance, body.kind, Arc::clone(&body.type_name)))
+        {
+            self.left_out_objects.add(subject, instance, body);
+        }
     }
 
     /// The type of a body, looked up once per instance. Its address is that of the first such body.

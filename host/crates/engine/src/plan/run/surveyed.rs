@@ -107,14 +107,15 @@ impl SpecificationSurvey {
         }
     }
 
-    /// Like [`Self::add`], but keeps the attributes of resources whose types have features, such as
-    /// deletion settings.
+    /// Like [`Self::add`], but keeps the attributes of protected resources, and of those whose types
+    /// have features, such as deletion settings.
     pub(super) fn add_for_destroy(&mut self, providers: &dyn Providers, found: SurveyItem) {
         match found {
             SurveyItem::Body(body)
-                if self
-                    .schema(providers, &body)
-                    .is_some_and(|schema| schema.features(&body.type_name).is_some()) =>
+                if body.meta.prevent_destroy
+                    || self
+                        .schema(providers, &body)
+                        .is_some_and(|schema| schema.features(&body.type_name).is_some()) =>
             {
                 self.bodies.insert(body.address.clone(), *body);
             }

@@ -2,6 +2,10 @@
 //!
 //! An element of a list that holds only new objects gets new values. A value with a name of its own
 //! is never discarded on such evidence: the plan warns or stops instead.
+//!
+//! For most types, the address in the code also says what an object is for, and another identity
+//! may be only another name for the same thing. So unless a user's type identifies its objects, only
+//! the values in lists are reviewed, and only an element that changes on its own gets a new value.
 
 use std::collections::{HashMap, HashSet};
 
@@ -11,10 +15,10 @@ use pravo_model::state::StateError;
 use pravo_model::{Address, Segment};
 
 use super::neighbours::{GroupObjects, Neighbours, enclosing};
-use super::usage::{
-    ObjectFate, TrackedObject, ValueUsage, declares_value, is_positional, without_positions,
-};
+use super::usage::{ObjectFate, TrackedObject, ValueUsage, declares_value};
 use crate::plan::graph::node::{Node, NodeId};
+use crate::plan::moves::identities::identifies_objects;
+use crate::plan::moves::positions::{is_positional, without_positions};
 use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 
@@ -69,8 +73,9 @@ pub(super) fn review<'u>(
 
     let whole_lists = whole_lists(usage, &handovers);
     let verdicts = handovers.iter().map(|handover| {
-        let is_whole_list = whole_lists.contains(&without_positions(&handover.node.address));
-        (handover.value, handover.judge(neighbours, is_whole_list))
+        let pattern = without_positions(&handover.node.address);
+        let whole_list = whole_lists.get(&pattern).copied();
+        (handover.value, handover.judge(neighbours, whole_list))
     });
     Ok(verdicts.collect())
 }
@@ -90,7 +95,7 @@ impl<'u> Handover<'u> {
             || usage.is_replaced(node)
             || usage.is_placed(node)
             || usage.declared_origin(node).is_some_and(is_renamed);
-        if is_settled || !declares_value(node) || node.language != Language::Cue {
+        if is_settled || !declares_value(node) {
             return None;
         }
 
@@ -134,7 +139,17 @@ impl<'u> Handover<'u> {
         if handover.givers.is_empty() || handover.takers.is_empty() {
             return None;
         }
+        if !is_positional(&node.address) && !handover.has_self_identifying_user() {
+            return None;
+        }
         Some(handover)
+    }
+
+    /// Whether a former or a new user has a type whose objects are known by their identities alone.
+    fn has_self_identifying_user(&self) -> bool {
+        let users = self.givers.iter().chain(&self.takers);
+        let mut nodes = users.flat_map(|user| user.old.into_iter().chain(user.new));
+        nodes.any(identifies_objects)
     }
 
     /// Whether an object that continues reads the new user in place of the old one. That is how a
@@ -184,13 +199,13 @@ impl<'u> Handover<'u> {
             && !head.dependencies.iter().any(is_counterpart)
     }
 
-    /// Decides whether the value is regenerated, kept with a warning, or refused. `is_whole_list`
-    /// says that the same happens in every element of the value's list.
+    /// Decides whether the value is regenerated, kept with a warning, or refused. `whole_list` is
+    /// the length of the value's list, if the same happens in every element.
     ///
     /// The value is regenerated only in a list element whose objects are all new, and never with
     /// `prevent_destroy`. It is kept with a warning if the change looks like a deliberate edit or a
     /// rename. Any other case is refused.
-    fn judge(&self, neighbours: &Neighbours<'_>, is_whole_list: bool) -> HandoverVerdict {
+    fn judge(&self, neighbours: &Neighbours<'_>, whole_list: Option<usize>) -> HandoverVerdict {
         let is_lost = |giver: &&TrackedObject<'_>| giver.fate == ObjectFate::Lost;
         let is_gained = |taker: &&TrackedObject<'_>| taker.fate == ObjectFate::Gained;
         if self
@@ -205,6 +220,11 @@ impl<'u> Handover<'u> {
             return HandoverVerdict::Report(self.warning());
         }
 
+        // If no element keeps its users, they may just have new names, as with `count = 1`.
+        if whole_list.is_some() && !self.has_self_identifying_user() {
+            return HandoverVerdict::Report(self.warning());
+        }
+
         let segments = self.node.address.segments();
         let loses_only_users = |objects: &GroupObjects<'_>| objects.lost.len() <= self.givers.len();
         let element = neighbours.element_of(&self.node.address);
@@ -213,6 +233,7 @@ impl<'u> Handover<'u> {
             None => is_positional(&self.node.address) && !self.is_still_collected,
         };
         // An edit of the template renames the users in all elements, and changes nothing else.
+        let is_whole_list = whole_list.is_some_and(|length| length > 1);
         let may_be_renamed = is_whole_list && element.is_none_or(loses_only_users);
         if is_new_element
             && !may_be_renamed
@@ -290,11 +311,17 @@ impl<'u> Handover<'u> {
     /// Advice on keeping the value. A `$from` cannot name the address that it is on, so the value
     /// needs another address.
     fn how_to_keep(&self) -> String {
-        let from = Language::Cue.spell(Remedy::MoveFrom(self.node.stored_address()));
-        format!(
-            "to keep the value, give {} another name, and add {from} to it",
-            self.node.address
-        )
+        let Node {
+            address, language, ..
+        } = self.node;
+        let from = language.spell(Remedy::MoveFrom(self.node.stored_address()));
+        if *language == Language::Terraform && is_positional(address) {
+            format!(
+                "to keep the value, use for_each in place of count, and add {from} for {address}"
+            )
+        } else {
+            format!("to keep the value, give {address} another name, and add {from} to it")
+        }
     }
 }
 
@@ -324,8 +351,9 @@ fn readers_by_address<'u>(
     readers
 }
 
-/// The values, without their positions, that change their users in each of several elements.
-fn whole_lists(usage: &ValueUsage<'_>, handovers: &[Handover<'_>]) -> HashSet<Vec<Segment>> {
+/// The values, without their positions, that change their users in every element, each with the
+/// number of those elements.
+fn whole_lists(usage: &ValueUsage<'_>, handovers: &[Handover<'_>]) -> HashMap<Vec<Segment>, usize> {
     let mut counts: HashMap<Vec<Segment>, usize> = HashMap::new();
     for handover in handovers {
         let pattern = without_positions(&handover.node.address);
@@ -336,6 +364,5 @@ fn whole_lists(usage: &ValueUsage<'_>, handovers: &[Handover<'_>]) -> HashSet<Ve
     for value in usage.records.iter().filter(|id| !changing.contains(*id)) {
         counts.remove(&without_positions(&usage.graph.node(*value).address));
     }
-    counts.retain(|_, count| *count > 1);
-    counts.into_keys().collect()
+    counts
 }

@@ -8,11 +8,10 @@ use pravo_model::front_end::{Language, Remedy};
 use pravo_model::state::StateError;
 use pravo_model::{Address, Segment};
 
-use super::usage::{
-    ObjectFate, TrackedObject, UsedValue, ValueUsage, is_positional, without_positions,
-};
+use super::usage::{ObjectFate, TrackedObject, UsedValue, ValueUsage};
 use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::node::NodeId;
+use crate::plan::moves::positions::{is_positional, without_positions};
 
 /// Says that the object `user` needs the value that is recorded at the node `record` to be at the
 /// node `to`. Both nodes are the same if the value has to stay where it is.
@@ -62,7 +61,8 @@ impl ValueLinks {
     ) -> Result<Self, StateError> {
         let mut links = Vec::new();
         let mut ambiguities = Vec::new();
-        for user in usage.objects.iter().filter(|object| object.continues()) {
+        let users = usage.objects.iter();
+        for user in users.filter(|user| user.continues() && !usage.may_stand_for_another(user)) {
             links.extend(links_of(usage, user, &mut ambiguities)?);
         }
         drop_switches(usage, &mut links);
@@ -263,17 +263,14 @@ fn pair_by_likeness(
     Ok(pairs)
 }
 
-/// Whether the addresses of `record` and `value` differ only in their positions in CUE lists.
+/// Whether the addresses of `record` and `value` differ only in their positions in lists.
 fn has_shifted(graph: &PlanGraph, record: NodeId, value: NodeId) -> bool {
     let old = graph.node(record);
     let new = graph.node(value);
     let pattern = without_positions(&new.address);
-
-    // In Terraform's modules, `count` means what it does in Terraform.
-    new.language == Language::Cue
-        && [old.stored_address(), &old.address]
-            .into_iter()
-            .any(|address| without_positions(address) == pattern)
+    [old.stored_address(), &old.address]
+        .into_iter()
+        .any(|address| without_positions(address) == pattern)
 }
 
 /// How much two addresses have in common, apart from positions. A name counts wherever it is, and
@@ -389,11 +386,16 @@ pub(super) fn undecided(
     others.retain(|address| *address != old);
     others.sort_by_key(|address| address.as_str());
     let new = others.first().copied().unwrap_or(old);
-    let from = Language::Cue.spell(Remedy::MoveFrom(old));
+    let language = graph
+        .find(new)
+        .map_or(Language::Cue, |id| graph.node(id).language);
+    let from = language.spell(Remedy::MoveFrom(old));
 
     // A `$from` cannot name an address that is still in the specification.
     let is_declared = graph.find(old).is_some_and(|id| graph.node(id).is_declared);
-    let keep = if is_positional(new) {
+    let keep = if is_positional(new) && language == Language::Terraform {
+        format!("use for_each in place of count, and add {from} to the instance that is to have it")
+    } else if is_positional(new) {
         format!("turn the list into a struct, and add {from} to the resource that is to have it")
     } else if is_declared {
         format!("give {old} another name, and add {from} to the resource that is to have it")

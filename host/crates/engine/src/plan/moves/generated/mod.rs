@@ -7,6 +7,8 @@
 //! | Question | Module |
 //! |---|---|
 //! | Which objects used a value, and which use it now? | `usage` |
+//! | Which instance of a `.tf` block did an object use? | `blocks` |
+//! | Which record belongs to a user that has no identity? | `companions` |
 //! | Where do the users of a value take it, and do they agree? | `links` |
 //! | Where does a value go if no user says so? | `neighbours` |
 //! | What if a value stays where it is, but has other users now? | `handover` |
@@ -14,6 +16,8 @@
 //! Each pass of a plan does only the first of these that has an effect, because the weaker evidence
 //! counts only once all objects have found their records.
 
+mod blocks;
+mod companions;
 mod handover;
 mod links;
 mod neighbours;
@@ -23,26 +27,20 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
+use pravo_model::Address;
 use pravo_model::state::StateError;
-use pravo_model::{Address, Segment};
 
 use self::handover::HandoverVerdict;
 use self::links::ValueLinks;
 use self::neighbours::{GroupMove, Neighbours};
-use self::usage::{ValueUsage, is_positional};
+use self::usage::ValueUsage;
+use super::displaced::{RecordMove, make_room, unused_address};
+use super::identities::IdentityMatches;
+use super::positions::is_positional;
 use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::NodeId;
 use crate::providers::pool::ProviderPool;
-
-/// The field below its old address at which a value is deleted, if that address is still in use.
-const FORMER: &str = "$former";
-
-/// The record that `record` holds in this pass is offered at `address` in the next one.
-pub(super) struct RecordMove {
-    pub(super) record: NodeId,
-    pub(super) address: Address,
-}
 
 /// What the earlier passes of one plan have done with generated values. An address receives a
 /// record at most once for each kind of evidence, so the passes come to an end.
@@ -60,7 +58,7 @@ impl GeneratedValues {
     /// Finds the values that have to move. If there are none, this pass is the last one, and its
     /// report gets the errors and warnings.
     ///
-    /// `sources` has the moves of objects that this pass has found, from the new node to the old.
+    /// `matches` has the objects that this pass has found at other addresses.
     /// `replaced` are the addresses given to `--replace`.
     ///
     /// A generated value, such as a password, exists only in its record. The evidence is tried from
@@ -74,17 +72,16 @@ impl GeneratedValues {
         &mut self,
         draft: &mut DraftPlan<'_>,
         pool: &ProviderPool,
-        sources: &HashMap<NodeId, NodeId>,
+        matches: &IdentityMatches,
         replaced: &[Address],
     ) -> Result<Vec<RecordMove>, StateError> {
-        let Some(usage) = ValueUsage::find(&draft.graph, &draft.prior, pool, sources, replaced)?
-        else {
+        let Some(usage) = ValueUsage::find(draft, pool, matches, replaced)? else {
             return Ok(Vec::new());
         };
         let graph = usage.graph;
 
         let links = ValueLinks::find(&usage, &self.linked)?;
-        if !links.moves.is_empty() || !sources.is_empty() {
+        if !links.moves.is_empty() || !matches.moves.is_empty() {
             let addresses = links.moves.keys().map(|new| &graph.node(*new).address);
             self.linked.extend(addresses.cloned());
             return Ok(make_room(graph, &links.moves));
@@ -201,37 +198,6 @@ impl GeneratedValues {
     }
 }
 
-/// Completes `moves`, which lead from the new node to the old, with a move for each record that is
-/// in the way and that nothing wants. The plan then deletes that record.
-fn make_room(graph: &PlanGraph, moves: &BTreeMap<NodeId, NodeId>) -> Vec<RecordMove> {
-    let leaving: HashSet<NodeId> = moves.values().copied().collect();
-    let mut all = Vec::new();
-    for (&new, &record) in moves {
-        all.push(RecordMove {
-            record,
-            address: graph.node(new).address.clone(),
-        });
-        if graph.node(new).head.is_none() || leaving.contains(&new) {
-            continue;
-        }
-
-        // Like the objects of a list that has become shorter, the displaced record takes the
-        // address that the chain of moves has vacated, unless the code still has a value there.
-        let chain = std::iter::successors(Some(new), |new| moves.get(new).copied());
-        let address = match chain.last().map(|vacated| graph.node(vacated)) {
-            Some(vacated) if !vacated.is_declared && vacated.previous.is_none() => {
-                vacated.address.clone()
-            }
-            _ => unused_address(graph, new),
-        };
-        all.push(RecordMove {
-            record: new,
-            address,
-        });
-    }
-    all
-}
-
 /// Where a record goes that must not stay with the body that has it now.
 fn address_for_deletion(graph: &PlanGraph, record: NodeId) -> Address {
     let stored = graph.node(record).stored_address();
@@ -240,20 +206,4 @@ fn address_for_deletion(graph: &PlanGraph, record: NodeId) -> Address {
     } else {
         unused_address(graph, record)
     }
-}
-
-/// Whether this is the address of a value that has had to make way for another owner's.
-pub(crate) fn is_former(address: &Address) -> bool {
-    matches!(address.segments().last(), Some(Segment::Field(name)) if name == FORMER)
-}
-
-/// An address for a record that no body can claim. An apply stores its moves before the first step,
-/// so the value stays out of reach of the new owner even if that apply fails.
-fn unused_address(graph: &PlanGraph, record: NodeId) -> Address {
-    let former = Segment::Field(FORMER.to_owned());
-    let mut address = graph.node(record).stored_address().below(&former);
-    while graph.find(&address).is_some() {
-        address = address.below(&former);
-    }
-    address
 }

@@ -8,8 +8,9 @@ use std::collections::HashMap;
 
 use pravo_model::{Address, Segment, Value};
 
-use super::usage::{ObjectFate, TrackedObject, ValueUsage, identifies_objects};
+use super::usage::{ObjectFate, TrackedObject, ValueUsage};
 use crate::plan::graph::node::{Node, NodeId};
+use crate::plan::moves::identities::identifies_objects;
 
 /// How many users of one value are compared with each other. This keeps the work linear.
 const MOST_COMPARED: usize = 64;

@@ -1,23 +1,31 @@
 //! Finds out which objects used each generated value, and which use it now.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use pravo_model::dependencies::Parts;
+use pravo_model::front_end::Language;
 use pravo_model::provider::Storage;
 use pravo_model::specification::Kind;
 use pravo_model::state::StateError;
-use pravo_model::{Address, Dependencies, JunctionId, Segment, Value};
+use pravo_model::{Address, Dependencies, JunctionId, Segment};
 
+use super::blocks::StoredBlocks;
+use super::companions;
+use crate::objects::{ObjectDescription, ObjectIndex, ObjectSide};
 use crate::plan::graph::dependencies::PlanGraph;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{Node, NodeId, NodeOutcome, ReadStatus};
 use crate::plan::graph::prior::PriorState;
+use crate::plan::moves::declared;
+use crate::plan::moves::identities::{IdentityMatches, identifies_objects};
+use crate::plan::moves::positions::{is_positional, without_positions};
 use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::records::{LoadRecords, Record};
 
 /// An object that depends on more values and data sources than this owns none of them. The limit
 /// keeps the work linear.
-const MOST_USED: usize = 256;
+pub(super) const MOST_USED: usize = 256;
 
 /// What a plan does with an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,6 +88,7 @@ impl TrackedObject<'_> {
 pub(super) struct ValueUsage<'g> {
     pub(super) graph: &'g PlanGraph,
     prior: &'g PriorState<'g>,
+    index: &'g ObjectIndex,
     replaced: HashSet<&'g Address>,
     /// The nodes that give or receive the record of an object in this pass.
     busy: HashSet<NodeId>,
@@ -93,20 +102,26 @@ pub(super) struct ValueUsage<'g> {
 impl<'g> ValueUsage<'g> {
     /// Returns `None` if no value can change its owner, which is so in most plans.
     pub(super) fn find(
-        graph: &'g PlanGraph,
-        prior: &'g PriorState<'g>,
+        draft: &'g DraftPlan<'g>,
         pool: &ProviderPool,
-        sources: &HashMap<NodeId, NodeId>,
+        matches: &IdentityMatches,
         replaced: &'g [Address],
     ) -> Result<Option<Self>, StateError> {
+        let graph = &draft.graph;
+        let sources = &matches.moves;
         let nodes = || graph.iter().map(|(_, node)| node);
-        if !nodes().any(declares_value) || !nodes().any(may_have_other_values) {
+        if !nodes().any(declares_value) {
+            return Ok(None);
+        }
+        let has_list = nodes().any(|node| declares_value(node) && is_positional(&node.address));
+        if sources.is_empty() && !nodes().any(|node| may_have_other_values(node, has_list)) {
             return Ok(None);
         }
 
         let mut usage = Self {
             graph,
-            prior,
+            prior: &draft.prior,
+            index: &draft.objects,
             replaced: replaced.iter().collect(),
             busy: sources.keys().chain(sources.values()).copied().collect(),
             records: BTreeSet::new(),
@@ -118,8 +133,12 @@ impl<'g> ValueUsage<'g> {
                 usage.records.insert(id);
             }
         }
-        usage.add_objects(sources)?;
-        usage.add_uses();
+
+        let mut pairs = matches.recreated.clone();
+        pairs.extend(sources);
+        companions::add(draft, &mut pairs);
+        usage.add_objects(&pairs);
+        usage.add_uses(pool)?;
         Ok(Some(usage))
     }
 
@@ -173,22 +192,31 @@ impl<'g> ValueUsage<'g> {
         self.replaced.contains(&node.address)
     }
 
-    /// The address from which a `$from` has brought the record of a node.
+    /// See [`declared::declared_origin`].
     pub(super) fn declared_origin<'n>(&self, node: &'n Node) -> Option<&'n Address> {
-        if self.prior.origins.contains_key(&node.address) {
-            None
-        } else {
-            node.previous.as_ref()
-        }
+        declared::declared_origin(self.prior, node)
     }
 
-    /// Whether a `$from` has settled where a record belongs. A `$from` that keeps the positions in
-    /// a list, such as one on the list itself, says nothing about which element is which.
+    /// See [`declared::is_placed`].
     pub(super) fn is_placed(&self, node: &Node) -> bool {
-        self.declared_origin(node).is_some_and(|origin| {
-            let positions = positions(&node.address);
-            positions.is_empty() || positions != self::positions(origin)
-        })
+        declared::is_placed(self.prior, node)
+    }
+
+    /// Whether an object may now be meant for another element of its list. It has no identity that
+    /// would show this, so it has no say in where its values belong.
+    pub(super) fn may_stand_for_another(&self, object: &TrackedObject<'_>) -> bool {
+        object.fate == ObjectFate::Stays
+            && object.new.is_some_and(|node| {
+                node.has_action()
+                    && is_positional(&node.address)
+                    && !self.is_identified(node, ObjectSide::Planned)
+            })
+    }
+
+    /// Whether a declared identity is known for the object of a visited node.
+    fn is_identified(&self, node: &Node, side: ObjectSide) -> bool {
+        let object = self.index.get(&node.address, side);
+        object.is_some_and(ObjectDescription::is_identified)
     }
 
     /// Loads the record of a node, without making the plan depend on it.
@@ -218,10 +246,9 @@ impl<'g> ValueUsage<'g> {
 
     /// Pairs the record of each object with its body.
     ///
-    /// `sources` has the moves of this pass, from the new node to the old. A record that moves
-    /// belongs to the node that receives it. Records and bodies that find no partner here go to
-    /// [`Self::add_unmatched`].
-    fn add_objects(&mut self, sources: &HashMap<NodeId, NodeId>) -> Result<(), StateError> {
+    /// `sources` has the pairs that are already known, from the node with the body to the node with
+    /// the record. Records and bodies that find no partner here go to [`Self::add_unmatched`].
+    fn add_objects(&mut self, sources: &BTreeMap<NodeId, NodeId>) {
         let graph = self.graph;
         let givers: HashSet<NodeId> = sources.values().copied().collect();
         let mut olds = Vec::new();
@@ -247,54 +274,27 @@ impl<'g> ValueUsage<'g> {
                 olds.push(node);
             }
         }
-        self.add_unmatched(olds, news)
+        self.add_unmatched(olds, news);
     }
 
-    /// Adds the records that have no body, and the bodies that have no record. An object that was
-    /// deleted by hand has both, because its record does not move. It still owns its values.
-    fn add_unmatched(
-        &mut self,
-        olds: Vec<&'g Node>,
-        news: Vec<&'g Node>,
-    ) -> Result<(), StateError> {
-        let mut vanished: HashMap<Vec<Value>, &'g Node> = HashMap::new();
-        for &node in &olds {
-            if let Some(old) = node.visited().filter(|old| old.before.is_null())
-                && identifies_objects(node)
-            {
-                let recorded = old.subject.restore_current(self.load(node)?.as_ref());
-                vanished.extend(old.subject.identity(&recorded).map(|key| (key, node)));
-            }
-        }
-
-        let mut recreated = HashSet::new();
+    /// Adds the records that have no body, and the bodies that have no record.
+    fn add_unmatched(&mut self, olds: Vec<&'g Node>, news: Vec<&'g Node>) {
         for node in news {
-            let identity = match node.visited() {
-                Some(new) if identifies_objects(node) => new.subject.identity(&new.after),
-                _ => None,
+            let fate = if self.is_identified(node, ObjectSide::Planned) {
+                ObjectFate::Gained
+            } else {
+                ObjectFate::Unidentified
             };
-            match identity.map(|identity| vanished.remove(&identity)) {
-                Some(Some(old)) => {
-                    recreated.insert(&old.address);
-                    self.add_continuing(old, node);
-                }
-                Some(None) => self.add_object(ObjectFate::Gained, None, Some(node)),
-                None => self.add_object(ObjectFate::Unidentified, None, Some(node)),
-            }
+            self.add_object(fate, None, Some(node));
         }
-
         for node in olds {
-            if recreated.contains(&node.address) {
-                continue;
-            }
-            let fate = if identifies_objects(node) {
+            let fate = if identifies_objects(node) || self.is_identified(node, ObjectSide::Prior) {
                 ObjectFate::Lost
             } else {
                 ObjectFate::Unidentified
             };
             self.add_object(fate, Some(node), None);
         }
-        Ok(())
     }
 
     /// Adds an object whose record is at `old` and whose body is at `new`.
@@ -318,7 +318,7 @@ impl<'g> ValueUsage<'g> {
     }
 
     /// Finds the generated values that each object used and uses now, and fills `users`.
-    fn add_uses(&mut self) {
+    fn add_uses(&mut self, pool: &ProviderPool) -> Result<(), StateError> {
         let graph = self.graph;
         let mut stored = ValueSearch::new(graph, SearchedSide::State);
         let mut declared = ValueSearch::new(graph, SearchedSide::Specification);
@@ -332,17 +332,44 @@ impl<'g> ValueUsage<'g> {
             }
         }
 
+        let has_blocks = graph
+            .iter()
+            .any(|(_, node)| declares_value(node) && node.language == Language::Terraform);
+        let mut blocks = None;
+
         for (index, object) in self.objects.iter_mut().enumerate() {
-            if let Some(old) = object.old {
-                object.used = stored.values_of(old);
-            }
             if let Some(new) = object.new {
                 object.uses = declared.values_of(new);
             }
+
+            // A record does not say in which language its resource was declared.
+            let is_in_block = object
+                .new
+                .map_or(has_blocks, |new| new.language == Language::Terraform);
+            let is_unchanged = matches!(object.fate, ObjectFate::Stays | ObjectFate::Unplanned)
+                && !object.new.is_some_and(Node::has_action);
+            match object.old {
+                None => {}
+                Some(old) if !is_in_block => object.used = stored.values_of(old),
+                Some(_) if is_unchanged => {
+                    object.used.clone_from(&object.uses);
+                    object.used.retain(|one| self.records.contains(&one.value));
+                }
+                Some(old) => {
+                    let blocks = match &mut blocks {
+                        Some(blocks) => blocks,
+                        none => none.insert(StoredBlocks::new(self.prior, pool, &stored)?),
+                    };
+                    let instances = blocks.instances_used_by(old, object)?;
+                    object.used = stored.describe(instances);
+                }
+            }
+
             for one in object.used.iter().chain(&object.uses) {
                 self.users.entry(one.value).or_default().insert(index);
             }
         }
+        Ok(())
     }
 }
 
@@ -353,11 +380,11 @@ enum SearchedSide {
 }
 
 /// Follows the dependencies of objects to their generated values.
-struct ValueSearch<'g> {
-    graph: &'g PlanGraph,
+pub(super) struct ValueSearch<'g> {
+    pub(super) graph: &'g PlanGraph,
     side: SearchedSide,
     /// The generated values and the data sources, by their addresses on this side.
-    candidates: HashMap<&'g Address, NodeId>,
+    pub(super) candidates: HashMap<&'g Address, NodeId>,
     junctions: HashMap<JunctionId, Option<Vec<NodeId>>>,
 }
 
@@ -371,10 +398,24 @@ impl<'g> ValueSearch<'g> {
         }
     }
 
+    /// A search in the state that finds the given node for each of these addresses.
+    pub(super) fn in_state(graph: &'g PlanGraph, candidates: HashMap<&'g Address, NodeId>) -> Self {
+        Self {
+            candidates,
+            ..Self::new(graph, SearchedSide::State)
+        }
+    }
+
     /// The generated values that `object` depends on, directly or not. Empty if there are too many.
     fn values_of(&mut self, object: &Node) -> Vec<UsedValue> {
+        let reachable = self.reachable_from(object).unwrap_or_default();
+        self.describe(reachable)
+    }
+
+    /// Leaves out the data sources among the `values` of one object, and tells which of the others
+    /// the object only collects.
+    fn describe(&self, mut values: BTreeSet<NodeId>) -> Vec<UsedValue> {
         let graph = self.graph;
-        let mut values = self.reachable_from(object).unwrap_or_default();
         values.retain(|id| graph.node(*id).kind == Kind::Resource);
 
         let patterns: Vec<Vec<Segment>> = values
@@ -422,6 +463,11 @@ impl<'g> ValueSearch<'g> {
             return self.candidates_in(&node.head.as_ref()?.dependencies);
         }
 
+        // The edges of a body in Terraform's language lead to whole blocks.
+        if node.language == Language::Terraform {
+            return self.candidates_in(&node.references);
+        }
+
         // What a body only waits for does not end up in its object.
         let mut read = self.candidates_in(&node.edges)?;
         read.retain(|id| {
@@ -433,12 +479,12 @@ impl<'g> ValueSearch<'g> {
 
     /// The generated values and data sources among `dependencies`. `None` if a junction has more
     /// than [`MOST_USED`].
-    fn candidates_in(&mut self, dependencies: &Dependencies) -> Option<Vec<NodeId>> {
+    pub(super) fn candidates_in(&mut self, dependencies: &Dependencies) -> Option<Vec<NodeId>> {
         let junction = match dependencies.parts() {
             Parts::Junction(junction) => junction,
             Parts::Addresses(addresses) => {
                 let found = addresses.iter().filter_map(|one| self.candidates.get(one));
-                return Some(found.copied().collect());
+                return Some(without_repeats(found.copied().collect()));
             }
         };
         if let Some(known) = self.junctions.get(&junction.id()) {
@@ -448,11 +494,17 @@ impl<'g> ValueSearch<'g> {
         let [left, right] = junction.halves();
         let both = self.candidates_in(left).zip(self.candidates_in(right));
         let found = both
-            .map(|(left, right)| [left, right].concat())
+            .map(|(left, right)| without_repeats([left, right].concat()))
             .filter(|found| found.len() <= MOST_USED);
         self.junctions.insert(junction.id(), found.clone());
         found
     }
+}
+
+fn without_repeats(mut nodes: Vec<NodeId>) -> Vec<NodeId> {
+    nodes.sort_unstable();
+    nodes.dedup();
+    nodes
 }
 
 /// Whether the specification has a generated value at this node.
@@ -460,8 +512,13 @@ pub(super) fn declares_value(node: &Node) -> bool {
     node.is_declared && node.kind == Kind::Resource && node.storage == Storage::State
 }
 
-/// Whether a resource is new, has moved, or has other dependencies than its record.
-fn may_have_other_values(node: &Node) -> bool {
+/// Whether a resource is new, has moved, or has other dependencies than its record. `has_list` says
+/// whether any generated value is in a list.
+fn may_have_other_values(node: &Node, has_list: bool) -> bool {
+    // The dependencies of a block stay the same if its instances only change places.
+    if node.language == Language::Terraform {
+        return node.previous.is_some() || has_list && node.has_action();
+    }
     let has_other_edges = |stored: &Dependencies| node.is_declared && *stored != node.edges;
     node.kind != Kind::Ephemeral
         && (node.previous.is_some()
@@ -470,11 +527,6 @@ fn may_have_other_values(node: &Node) -> bool {
                 .head
                 .as_ref()
                 .is_none_or(|head| has_other_edges(&head.dependencies)))
-}
-
-pub(super) fn identifies_objects(node: &Node) -> bool {
-    node.visited()
-        .is_some_and(|visited| visited.subject.features().identifies_objects)
 }
 
 fn is_unplanned(node: &Node) -> bool {
@@ -492,27 +544,7 @@ fn keeps_its_object(node: &Node) -> bool {
     } else if identifies_objects(node) {
         visited.keeps_identity()
     } else {
-        // Without an identity, only the name in the code identifies the object.
-        !is_positional(&node.address)
+        // A name in the code says what the object is for, but a position in a list does not.
+        visited.keeps_identity() || !is_positional(&node.address)
     }
-}
-
-/// Whether an address is in a list, so that it changes when other elements come or go.
-pub(super) fn is_positional(address: &Address) -> bool {
-    !positions(address).is_empty()
-}
-
-fn positions(address: &Address) -> Vec<Segment> {
-    let mut segments = address.segments();
-    segments.retain(|segment| matches!(segment, Segment::Index(_)));
-    segments
-}
-
-/// What an address has in common with those of the other elements of its lists.
-pub(super) fn without_positions(address: &Address) -> Vec<Segment> {
-    let erase = |segment: Segment| match segment {
-        Segment::Index(_) => Segment::Index(0),
-        named => named,
-    };
-    address.segments().into_iter().map(erase).collect()
 }

@@ -30,8 +30,14 @@ pub(super) fn check(mut planner: Planner<'_>) -> Result<CheckedPlan<'_>, Failure
         draft,
         dispatcher,
         moves,
+        left_out_objects,
         ..
     } = &mut planner;
+    // The moves are settled, so nothing can resolve these errors any more.
+    let unresolved = std::mem::take(&mut draft.report.unless_moved);
+    draft.report.errors.extend(unresolved);
+    draft.report.check()?;
+
     // From here on, a move that an identity implies is like one that was declared.
     let implied = draft.prior.origins.iter();
     moves
@@ -50,10 +56,9 @@ pub(super) fn check(mut planner: Planner<'_>) -> Result<CheckedPlan<'_>, Failure
     let lacking = prerequisites::order(draft)?;
     // A destroy plans no body at all, and has made its own check for overlooked moves.
     if !dispatcher.rules.mode.is_destroy() {
-        draft
-            .report
-            .errors
-            .extend(identities::check_left_out(draft));
+        let overlooked = identities::check_left_out(draft)
+            .or_else(|| left_out_objects.check(draft, dispatcher.rules.options));
+        draft.report.errors.extend(overlooked);
         draft.report.check()?;
     }
     Ok(CheckedPlan {
