@@ -187,10 +187,6 @@ fn code_without_the_intended_effect_gets_a_warning() {
             "c: enabled: true, if c.enabeld != _|_ {a: PET}",
             "\"enabled\"?",
         ),
-        (
-            r#"f: [for c in ["a", "b"] {FILE & {filename: "x", content: c}}]"#,
-            "write the same file",
-        ),
     ] {
         plan(&sandbox, code).exits(0).says(&[warning]);
     }

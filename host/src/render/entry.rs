@@ -691,6 +691,7 @@ pub(super) fn explanation(reason: Reason) -> Option<&'static str> {
         Reason::Deferred => "its inputs are not known until the apply, or the apply changes them",
         Reason::ProviderUnknown => "the configuration of its provider is not known until the apply",
         Reason::Retry => "--retry asks for it",
+        Reason::Cascade => "it goes with another object that this plan deletes",
         Reason::Configuration | Reason::Dependency => return None,
     })
 }

@@ -10,6 +10,7 @@ mod review;
 mod rounds;
 mod screens;
 mod secrets;
+mod shared_files;
 mod terminal;
 mod truth;
 

@@ -7,16 +7,21 @@ use pravo_tests::support::sandbox::Ran;
 
 use super::{APPLY, Root};
 
-const KEPT: &str = r#"kept: #File & {filename: "same.txt", content: "text"}"#;
-
-/// Two resources are one file, and one of them is removed.
-fn twins() -> Root {
-    let root = Root::new(&format!(
-        "{KEPT}\n{}",
-        r#"twin: #File & {filename: "./same.txt", content: "text", $depends_on: [kept]}"#
-    ));
+/// A key that can only be planned once the first round has replaced `pet`, because its provider
+/// is configured from that.
+fn two_rounds() -> Root {
+    let code = |length: u8, algorithm: &str| {
+        format!(
+            r#"import "pravo.dev/providers/hashicorp/tls"
+            pet: #Pet & {{"length": {length}}}
+            $tls: tls.#Provider & {{proxy: [{{from_env: pet.id == ""}}]}}
+            key: $tls.#Resource.tls_private_key & {{"algorithm": "{algorithm}"}}"#
+        )
+    };
+    let root = Root::new(&code(1, "ED25519"));
+    root.run("init");
     root.run(APPLY);
-    root.set(KEPT);
+    root.set(&code(2, "ECDSA"));
     root
 }
 
@@ -40,7 +45,7 @@ fn answering(root: &Root, answers: &str) -> Ran {
 
 #[test]
 fn a_further_round_is_shown_and_asked_about() {
-    let root = twins();
+    let root = two_rounds();
     let ran = answering(&root, "yes\nyes\n").exits(0);
     let outline: Vec<&str> = ran
         .stdout
@@ -52,56 +57,48 @@ fn a_further_round_is_shown_and_asked_about() {
         })
         .collect();
     let expected = [
-        "  # twin (local_file) will be destroyed",
-        "Plan: 0 to add, 0 to change, 1 to destroy.",
+        "  # pet (random_pet) must be replaced",
+        "Plan: 1 to add, 0 to change, 1 to destroy.",
         "Round 2 follows from the changes so far:",
-        "  # kept (local_file) will be created",
-        "Plan: 1 to add, 0 to change, 0 to destroy.",
-        "Apply complete! Resources: 1 added, 0 changed, 1 destroyed. [txn 2]",
+        "  # key (tls_private_key) must be replaced",
+        "Plan: 1 to add, 0 to change, 1 to destroy.",
+        "Apply complete! Resources: 2 added, 0 changed, 2 destroyed. [txn 2]",
     ];
     assert_eq!(outline, expected);
-    assert!(
-        ran.stderr
-            .contains("Warning: an earlier change has removed kept"),
-        "{}",
-        ran.stderr
-    );
-    assert_eq!(root.0.read("same.txt").as_deref(), Some("text"));
+    root.prints(0, "plan", "No changes.");
 }
 
 #[test]
 fn a_declined_round_is_left_to_the_next_apply() {
-    let root = twins();
+    let root = two_rounds();
     assert!(
         answering(&root, "yes\nno\n")
             .exits(1)
             .stdout
             .contains("Apply incomplete!")
     );
-    assert_eq!(root.0.read("same.txt"), None);
-    root.prints(0, APPLY, "1 added, 0 changed, 0 destroyed");
+    root.prints(0, APPLY, "1 added, 0 changed, 1 destroyed");
 }
 
 #[test]
 fn a_saved_plan_does_no_more_than_it_showed() {
-    let root = twins();
+    let root = two_rounds();
     root.run("plan --out saved.plan");
     root.prints(
         1,
         "apply saved.plan --auto-approve",
         "Round 2 is not part of the saved plan",
     );
-    assert_eq!(root.0.read("same.txt"), None);
     root.prints(
         2,
         "plan --detailed-exitcode",
-        "kept (local_file) will be created",
+        "key (tls_private_key) must be replaced",
     );
 }
 
 #[test]
 fn each_round_is_a_document_among_the_events() {
-    let ran = twins().0.pravo("apply --auto-approve --json").exits(0);
+    let ran = two_rounds().0.pravo("apply --auto-approve --json").exits(0);
     let documents = ran
         .stdout
         .lines()

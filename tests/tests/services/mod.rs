@@ -14,6 +14,7 @@ mod logins;
 mod references;
 mod regions;
 mod relations;
+mod same_object;
 mod sameness;
 mod secret_stores;
 mod side_effects;

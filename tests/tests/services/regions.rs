@@ -79,12 +79,12 @@ fn one_name_in_two_regions_is_two_objects() {
     root.edit(
         "audit:",
         r#"$west: aws.#Provider & {region: "us-west-2"}
-        again: $west.#Resource.aws_cloudwatch_log_group & {name: "shop"}
+        again: $west.#Resource.aws_cloudwatch_log_group & {name: "shop", retention_in_days: 3}
         audit:"#,
     );
     root.pravo("plan")
-        .exits(0)
-        .says(&["creating again would overwrite", "us-west-2"]);
+        .exits(1)
+        .says(&["again would overwrite", "us-west-2"]);
 }
 
 #[test]

@@ -173,5 +173,8 @@ fn the_schemas_of_two_databases_have_nothing_to_do_with_each_other() {
     assert!(!(planned.stdout + &planned.stderr).contains("Warning"));
     root.pravo("plan --replace services.shop.db")
         .exits(0)
-        .says(&["services.shop.app will be deleted with services.shop.db"]);
+        .prints(&[
+            "services.shop.app (postgresql_schema) must be replaced",
+            "3 to add",
+        ]);
 }

@@ -32,6 +32,9 @@ pub(crate) struct Behaviour {
     pub(crate) reports_deprecations: bool,
     /// The provider understands the resource identities in a Terraform state.
     pub(crate) reads_stored_identity: bool,
+    /// Of the provider's settings, only its location and its secrets decide which objects an
+    /// instance reaches. Otherwise, any setting may.
+    pub(crate) has_known_settings: bool,
 }
 
 impl Behaviour {
@@ -72,6 +75,7 @@ impl Behaviour {
             relies_on_full_refresh: is_terraform,
             reports_deprecations: is_terraform,
             reads_stored_identity: is_terraform,
+            has_known_settings: is_terraform,
         }
     }
 }

@@ -132,6 +132,22 @@ impl KeyTemplate {
             .find(|name| !block.attributes.contains_key(*name) && !block.blocks.contains_key(*name))
     }
 
+    /// The top-level attributes whose whole values go into a key.
+    pub fn attributes(&self) -> impl Iterator<Item = &str> {
+        let placeholders = self.placeholders.iter().map(|(placeholder, _)| placeholder);
+        placeholders
+            .filter(|placeholder| !placeholder.is_in_element)
+            .filter_map(|placeholder| match placeholder.path.as_slice() {
+                [name] => Some(name.as_str()),
+                _ => None,
+            })
+    }
+
+    /// The top-level attribute with the collection that has a key for each element, if any.
+    pub fn collection(&self) -> Option<&str> {
+        Some(self.collection.as_ref()?.first()?)
+    }
+
     /// The keys that this template yields for an object: at most one, or one for each element if it
     /// goes through a collection.
     ///

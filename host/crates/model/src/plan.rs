@@ -64,6 +64,8 @@ pub enum Reason {
     ProviderUnknown,
     /// A create was interrupted, and `--retry` was given.
     Retry,
+    /// Its object goes with another one that the plan deletes, such as its container.
+    Cascade,
 }
 
 /// The change of one resource, as it is shown.

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use pravo_diag::Diagnostic;
 use pravo_engine::{Failure, Plan};
 use pravo_model::Address;
-use pravo_model::plan::ResourceChange;
+use pravo_model::plan::{Reason, ResourceChange};
 
-use super::{Checked, Invariant};
+use super::{Checked, Invariant, deletes};
 use crate::cloud::Locator;
 use crate::cloud::types::Type;
 use crate::project::{Project, address};
@@ -41,6 +41,30 @@ pub fn check_claims(
             || format!("{lost} is said to be deleted with {cause}, but has nothing to do with it"),
         )?;
     }
+
+    let changes = planned.iter().flat_map(|plan| &plan.document.changes);
+    let deleted: Vec<&ResourceChange> = changes.filter(|change| deletes(change)).collect();
+    for lost in deleted.iter().filter(|one| one.reason == Reason::Cascade) {
+        let entries = |change: &ResourceChange| {
+            let stored = change.previous.as_ref().unwrap_or(&change.address);
+            records_of(stored, project, inventory)
+        };
+        let victims = entries(lost);
+        let has_cause = deleted
+            .iter()
+            .filter(|cause| cause.address != lost.address)
+            .any(|cause| {
+                // An import has no record yet.
+                cause.import.is_some()
+                    || entries(cause).iter().any(|cause| {
+                        cause.is_uncertain
+                            || victims.iter().any(|lost| goes_with(lost, cause, inventory))
+                    })
+            });
+        Invariant::NoFalseAlarm.require(has_cause, || {
+            format!("{} is replaced, but no deletion takes it", lost.address)
+        })?;
+    }
     Ok(())
 }
 
@@ -49,7 +73,7 @@ fn claims(diagnostic: &Diagnostic) -> Vec<(Address, Address)> {
     let announced = diagnostic.detail.lines().filter_map(|line| {
         let (lost, cause) = line
             .strip_suffix('.')?
-            .split_once(" will be deleted with ")?;
+            .split_once(" may be deleted with ")?;
         Some((cause, lost))
     });
     let refused = diagnostic

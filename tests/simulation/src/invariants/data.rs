@@ -64,6 +64,8 @@ fn may_replace(change: &ResourceChange, resource: &Resource, options: &Options) 
         || differs("name") && resource.kind.name_is_id()
         || has_other_type
         || change.reason == Reason::Tainted
+        // `alarms::check_claims` checks that it does go with another object.
+        || change.reason == Reason::Cascade
         || resource.replace_triggered_by.is_some()
         || options.replace.as_ref() == Some(&resource.address)
 }

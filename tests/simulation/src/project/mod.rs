@@ -33,6 +33,8 @@ pub struct Resource {
     /// Its earlier addresses, the latest first. Only `moved` blocks name more than one.
     pub from: Vec<Address>,
     pub import: Option<String>,
+    /// Whether it may have the name of an older resource's object. Only scripts set this.
+    pub shares_object: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Hash)]
@@ -116,6 +118,7 @@ impl Resource {
             replace_triggered_by: None,
             from: Vec::new(),
             import: None,
+            shares_object: false,
         }
     }
 
@@ -271,7 +274,8 @@ impl Project {
                 return false;
             }
             let name = (self.home(resource), self.object_id(resource));
-            let is_duplicate = resource.kind.name_is_id() && names.contains(&name);
+            let is_duplicate =
+                resource.kind.name_is_id() && !resource.shares_object && names.contains(&name);
             names.push(name);
             !is_duplicate
                 && addresses.insert(&resource.address)

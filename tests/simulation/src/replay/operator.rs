@@ -12,6 +12,7 @@ use crate::cloud::Refusal;
 use crate::history::{Conditions, Options};
 use crate::invariants::{Checked, Invariant};
 use crate::project::{Link, Login, Resource, address};
+use crate::provider::schema::Profile;
 use crate::replay::{Pending, Replay, is_quiet};
 
 /// How many runs the operator tries, including those that only end in advice.
@@ -180,6 +181,12 @@ impl Replay {
                 }
                 "plan.rejected" => {
                     subjects(errors, code).for_each(|address| self.adopt_at_new_address(&address))
+                }
+                "plan.contained" if self.machine.world.lock().profile != Profile::Kubernetes => {
+                    self.forget_lost_contents(errors)
+                }
+                "plan.overwrite" => {
+                    subjects(errors, code).for_each(|address| self.rename_object(&address))
                 }
                 "plan.contained" => {
                     subjects(errors, code).for_each(|address| self.delete_namespace(&address))

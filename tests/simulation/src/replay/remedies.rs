@@ -1,6 +1,7 @@
 //! How the operator carries out each piece of advice. They can look at the cloud, and never tell
 //! pravo anything untrue.
 
+use pravo_diag::Diagnostic;
 use pravo_model::Address;
 
 use crate::cloud::types::Type;
@@ -100,6 +101,42 @@ impl Replay {
                 .resources
                 .entry(id)
                 .and_modify(|resource| resource.name += &format!("-{id}"));
+        }
+    }
+
+    /// Gives a resource a name that no other resource has.
+    pub fn rename_object(&mut self, address: &Address) {
+        if let Some((id, _)) = self.project.claimant(address) {
+            self.advise("advice: choose a name that is free");
+            self.project
+                .resources
+                .entry(id)
+                .and_modify(|resource| resource.name += &format!("-{id}"));
+        }
+    }
+
+    /// Accepts the loss of the contents that a plan cannot replace.
+    pub fn forget_lost_contents(&mut self, errors: &[Diagnostic]) {
+        let lists = errors
+            .iter()
+            .filter(|error| error.code == "plan.contained")
+            .filter_map(|error| error.summary.split_once(" would also delete "));
+        let names = lists.flat_map(|(_, lost)| lost.split([',', ' ']));
+        for name in names {
+            let claimant = self.project.present_resources();
+            let earlier: Vec<Address> = claimant
+                .filter(|(_, resource)| resource.address.as_str() == name)
+                .flat_map(|(_, resource)| resource.from.clone())
+                .collect();
+            let entries = self.machine.inventory.entries.iter();
+            let recorded: Vec<Address> = entries
+                .map(|entry| entry.address.clone())
+                .filter(|address| address.as_str() == name || earlier.contains(address))
+                .collect();
+            for address in recorded {
+                self.advise("advice: accept the loss with state rm");
+                self.machine.remove_record(address);
+            }
         }
     }
 

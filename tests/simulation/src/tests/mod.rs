@@ -7,6 +7,7 @@ mod interrupts;
 mod random;
 mod regressions;
 mod renames;
+mod same_object;
 mod script;
 
 use std::ops::Range;

@@ -61,14 +61,14 @@ fn a_protected_object_keeps_its_parent() {
 }
 
 #[test]
-fn contents_are_announced() {
+fn contents_are_replaced_with_their_container() {
     let mut script = Script::new(Terraform);
     let mount = script.add(Database, "mount");
     script.add_inside(mount, Entry, "secret");
     script.apply();
     script.set(mount, Setting::Size(1));
     script.apply();
-    script.assert_shows("plan: DeleteThenCreate mount, [plan.cascade]");
+    script.assert_shows("plan: DeleteThenCreate mount, DeleteThenCreate secret");
 }
 
 #[test]
@@ -253,7 +253,7 @@ fn undo_reverts_a_replacement_that_had_side_effects() {
     script.set(role, Setting::Size(1));
     script.apply();
     script.undo();
-    script.assert_shows("plan: DeleteThenCreate app, [plan.cascade], [undo");
+    script.assert_shows("plan: DeleteThenCreate app, DeleteThenCreate member, [undo");
 }
 
 #[test]

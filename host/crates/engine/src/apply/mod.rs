@@ -27,6 +27,7 @@ mod group_commit;
 pub(crate) mod imports;
 mod ledger;
 mod locations;
+mod objects_in_use;
 mod operations;
 mod outputs;
 mod overlay;
@@ -57,6 +58,7 @@ use tokio::sync::Semaphore;
 use self::deleters::DeletionProviders;
 pub use self::early_evaluation::EvaluatedAhead;
 use self::group_commit::TurnQueue;
+use self::objects_in_use::ObjectsInUse;
 use self::operations::RunningOperations;
 use self::outputs::PendingOutputs;
 use self::policies::DeferredRules;
@@ -302,6 +304,7 @@ async fn run_steps(
         request.writer.commit(marks).await?;
     }
 
+    let objects_in_use = ObjectsInUse::new(content, &*request.store.view()?, &services.pool)?;
     let parallelism = specification
         .settings()
         .parallelism
@@ -321,6 +324,7 @@ async fn run_steps(
             .flat_map(|step| &step.task)
             .all(|task| task.work != Work::Invoke),
         recheck,
+        objects_in_use,
         incomplete_imports,
         deferred_rules,
         consent: content

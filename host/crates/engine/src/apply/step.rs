@@ -15,6 +15,7 @@ mod import;
 mod invoke;
 mod provision;
 mod replan;
+mod same_object;
 mod unconfirmed;
 
 use std::collections::{BTreeMap, HashSet};
@@ -32,6 +33,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::group_commit::{CommitHold, CommitReceipt, Turn, TurnQueue};
 use super::locations;
+use super::objects_in_use::ObjectsInUse;
 use super::operations::RunningOperations;
 use super::policies::DeferredRules;
 use super::recheck::RecheckPlan;
@@ -61,6 +63,7 @@ pub(super) struct StepContext {
     pub(super) pool: Arc<ProviderPool>,
     pub(super) services: Arc<RunServices>,
     pub(super) recheck: RecheckPlan,
+    pub(super) objects_in_use: ObjectsInUse,
     /// The resources that are replaced by `replace_triggered_by`.
     pub(super) triggered: HashSet<Address>,
     /// The imported records whose secrets a saved plan has left out, until their first step has
@@ -242,6 +245,9 @@ pub(super) async fn run(
     };
 
     let mut step_result = run.step_result;
+    if let (Work::Create | Work::Update, Some(Some(record))) = (&job.work, &step_result.record) {
+        context.objects_in_use.note_written(&job.subject, record);
+    }
     context.operations.end(&step_result.address);
     step_result.result = result;
     if result.is_err() {

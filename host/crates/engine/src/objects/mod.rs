@@ -10,6 +10,7 @@
 //! | What is known about one object? | `description`, with its `keys` |
 //! | Are two objects known to be the same? | `identity` |
 //! | Which objects may be the same as this one, inside it, or overlap with it? | `index` |
+//! | Do two resources want the same values for one object? | `values` |
 //! | What do some deletions take with them? | `losses` |
 //! | What else may an update or a deletion change? | `effects` |
 //! | Are two objects on the same server? | `place` |
@@ -27,6 +28,7 @@ pub(crate) mod losses;
 pub(crate) mod names;
 pub(crate) mod owner;
 mod place;
+pub(crate) mod values;
 
 pub(crate) use self::description::{ObjectDescription, ObjectName, ObjectSide};
 pub(crate) use self::identity::is_same_object;

@@ -1,7 +1,7 @@
 //! Objects that are deleted along with another are detected, even after a kill.
 
 use pravo_model::RefreshAge;
-use pravo_model::schema::Relation::{Contains, Identity, Inside, Keeps, Link};
+use pravo_model::schema::Relation::{self, Contains, Identity, Inside, Keeps, Link, Overlaps};
 use pravo_model::state::Timestamp;
 
 use super::bench::{Bench, counts};
@@ -11,25 +11,36 @@ use crate::Refresh;
 
 const SKIPPED: &str = "planned 0 of 4, 4 unchanged and skipped, 4 not read.";
 
-/// A mount with two secrets, one of which names it only by a literal path, and a bystander.
-async fn mounted() -> Bench {
+/// A mount with two secrets, one of which names it only by a literal path, and a bystander. The
+/// mount is about to be replaced.
+async fn mounted_with(relations: &[(Relation, &str)]) -> Bench {
+    let in_mount = |name| thing().with("name", name).with("note", "m");
     let mut bench = Bench::new([
-        ("mount", thing().with("name", "m")),
+        ("mount", in_mount("m")),
         (
             "secret",
-            thing()
-                .with("name", "m/secret")
+            in_mount("m/secret")
                 .after("mount")
                 .meta(|meta| meta.refresh = Some(RefreshAge::Never)),
         ),
-        ("loose", thing().with("name", "m/loose")),
+        ("loose", in_mount("m/loose")),
         ("bystander", thing().with("name", "other")),
     ]);
-    bench.declare(&[(Identity, "thing:{name}"), (Contains, "thing:{name}/")]);
+    bench.declare(relations);
     bench.applied().await;
     bench.options.replace = vec![address("mount")];
     bench.calls();
     bench
+}
+
+/// The secrets are declared to be in the mount.
+async fn with_contents() -> Bench {
+    mounted_with(&[(Identity, "thing:{name}"), (Contains, "thing:{name}/")]).await
+}
+
+/// The secrets only overlap with the mount, so it takes a read to find that they are gone.
+async fn mounted() -> Bench {
+    mounted_with(&[(Overlaps, "mount:{note}")]).await
 }
 
 async fn refusal(bench: &mut Bench) -> String {
@@ -42,13 +53,73 @@ async fn refusal(bench: &mut Bench) -> String {
         .summary
 }
 
+#[tokio::test(start_paused = true)]
+async fn declared_contents_are_replaced_in_the_same_round() {
+    let mut bench = with_contents().await;
+    assert_eq!(
+        bench.planned().await[..4],
+        ["-/+ loose", "-/+ mount", "-/+ secret", "+3 ~0 -3 =0"]
+    );
+    bench.fault("delete m/loose", Fault::Slow);
+    bench.fault("create m", Fault::Slow);
+    bench.calls();
+    assert_eq!(bench.applied().await, "+3 ~0 -3 =0");
+    assert_eq!(bench.writes()[2..4], ["delete m", "create m"]);
+    assert!(bench.rounds().is_empty());
+    bench.options.replace.clear();
+    assert_eq!(bench.planned().await, [SKIPPED]);
+}
+
 #[tokio::test]
-async fn declared_contents_are_announced_and_can_be_protected() {
-    let mut bench = mounted().await;
+async fn contents_that_cannot_come_back_stop_the_plan() {
+    let mut bench = with_contents().await;
+    bench.options.targets = vec![address("mount")];
+    let refused = "deleting mount would also delete loose, secret";
+    assert_eq!(refusal(&mut bench).await, refused);
+    bench.options.targets = ["mount", "loose", "secret"].map(address).into();
+    assert_eq!(bench.planned().await[3], "+3 ~0 -3 =0");
+
+    bench.options.targets.clear();
+    bench.script.set("mount", thing().with("name", "renamed"));
+    assert_eq!(refusal(&mut bench).await, refused);
+    bench.script.remove("loose");
+    bench.script.remove("secret");
+    assert_eq!(bench.applied().await, "+1 ~0 -3 =0");
+}
+
+#[tokio::test]
+async fn an_update_cannot_move_an_object_that_is_gone_by_then() {
+    for (creates_first, expected) in [(false, "-/+ inner"), (true, "~ inner")] {
+        let outer = thing().meta(|meta| meta.create_before_destroy = creates_first);
+        let inner = thing().with("note", of("outer", "id"));
+        let mut bench = Bench::new([("outer", outer), ("inner", inner)]);
+        bench.declare(&[(Identity, "thing:{id}"), (Inside, "thing:{note}")]);
+        bench.applied().await;
+        bench.options.replace = vec![address("outer")];
+        assert_eq!(bench.planned().await[0], expected);
+    }
+}
+
+#[tokio::test]
+async fn contents_that_may_be_in_another_account_are_not_replaced() {
+    let inner = thing().with("name", "m/inner").on("$other");
+    let mut bench = Bench::new([("mount", thing().with("name", "m")), ("inner", inner)]);
+    bench.declare(&[(Identity, "thing:{name}"), (Contains, "thing:{name}/")]);
+    bench.world.lock().unwrap().has_locations = true;
+    bench.configure("$other", "region", "here");
+    bench.configure("$other", "token", "another");
+    bench.applied().await;
+    bench.options.replace = vec![address("mount")];
+    assert_eq!(bench.planned().await[..2], ["-/+ mount", "+1 ~0 -1 =0"]);
     assert_eq!(
         bench.warnings().await,
-        ["the deletions in this plan also delete loose, secret"]
+        ["the deletions in this plan may also delete inner"]
     );
+}
+
+#[tokio::test]
+async fn declared_contents_can_be_protected() {
+    let mut bench = with_contents().await;
     let protected = thing()
         .with("name", "m/loose")
         .meta(|meta| meta.prevent_destroy = true);
@@ -62,11 +133,8 @@ async fn declared_contents_are_announced_and_can_be_protected() {
 #[tokio::test]
 async fn contents_of_contents_go_too_unless_the_deletion_keeps_the_object() {
     for (relations, expected) in [
-        (
-            &[][..],
-            &["the deletions in this plan also delete inner, middle"][..],
-        ),
-        (&[(Keeps, "{size=1}")], &[]),
+        (&[][..], "+3 ~0 -3 =0"),
+        (&[(Keeps, "{size=1}")], "+1 ~0 -1 =0"),
     ] {
         let mut bench = Bench::new([
             ("outer", thing().with("name", "outer").with("size", 1)),
@@ -82,8 +150,8 @@ async fn contents_of_contents_go_too_unless_the_deletion_keeps_the_object() {
         bench.declare(&[(Identity, "thing:{name}"), (Inside, "thing:{note}")]);
         bench.declare(relations);
         bench.applied().await;
-        bench.script.remove("outer");
-        assert_eq!(bench.warnings().await, expected);
+        bench.options.replace = vec![address("outer")];
+        assert_eq!(bench.applied().await, expected);
     }
 }
 
@@ -96,10 +164,8 @@ async fn equal_names_mean_nothing_unless_they_are_declared() {
         (&[(Identity, "thing:{name}")], Some(shared)),
         (&[(Link, "thing:{name}")], Some(protected)),
     ] {
-        let named = || thing().with("name", "shop");
-        let kept = named()
-            .with("note", "shop")
-            .meta(|meta| meta.prevent_destroy = true);
+        let named = || thing().with("name", "shop").with("note", "shop");
+        let kept = named().meta(|meta| meta.prevent_destroy = true);
         let mut bench = Bench::new([("old", named()), ("kept", kept)]);
         bench.declare(relations);
         bench.applied().await;
@@ -195,8 +261,13 @@ async fn a_declined_round_leaves_the_loss_to_the_next_plan() {
 
 #[tokio::test]
 async fn a_kill_after_any_commit_does_not_hide_the_loss() {
-    for commits in 0..8 {
-        let mut bench = mounted().await;
+    let cases = (0..12).flat_map(|commits| [(commits, false), (commits, true)]);
+    for (commits, are_declared) in cases {
+        let mut bench = if are_declared {
+            with_contents().await
+        } else {
+            mounted().await
+        };
         let before = bench.state.view().commits;
         bench.state.0.lock().unwrap().full_after = Some(before + commits);
         let _ = bench.apply().await;
@@ -305,11 +376,6 @@ async fn the_new_object_of_create_before_destroy_is_read_afterwards() {
     bench.applied().await;
     bench.options.replace = vec![address("a")];
     assert_eq!(bench.warnings().await, [""; 0]);
-    bench.declare(&[(Identity, "thing:{name}")]);
-    assert_eq!(
-        bench.warnings().await,
-        ["a is created before it is destroyed, and keeps its name"]
-    );
     let plan = bench.plan().await.unwrap();
     bench.calls();
     assert!(bench.apply_plan(&plan).await.unwrap().is_complete());
@@ -367,16 +433,13 @@ async fn a_replaced_object_gives_up_its_name_before_another_takes_it() {
 }
 
 #[tokio::test]
-async fn two_new_resources_for_one_object_get_one_warning_and_are_read() {
+async fn two_new_resources_that_agree_on_one_object_are_read() {
     let mut bench = Bench::new([
         ("a", thing().with("name", "x")),
         ("b", thing().with("name", "x")),
     ]);
     bench.declare(&[(Identity, "thing:{name}")]);
-    assert_eq!(
-        bench.warnings().await,
-        ["creating b would overwrite the object of a"]
-    );
+    assert_eq!(bench.warnings().await, [""; 0]);
     bench.calls();
     bench.applied().await;
     assert_eq!(

@@ -46,6 +46,7 @@ mod renames;
 mod replacements;
 mod reuse;
 mod rounds;
+mod same_object;
 mod scale;
 mod skipping;
 mod suspects;

@@ -49,8 +49,22 @@ pub(super) enum CancelledResult {
     Object,
 }
 
+/// How the service identifies an object that has a name.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(super) enum IdScheme {
+    #[default]
+    Generated,
+    /// The name is the ID, and a create overwrites the object with that name.
+    Name,
+    /// Objects are stored by their names too, but all report the ID [`CONSTANT_ID`].
+    Constant,
+}
+
+const CONSTANT_ID: &str = "constant";
+
 #[derive(Default)]
 pub(super) struct World {
+    pub(super) ids: IdScheme,
     pub(super) objects: BTreeMap<String, Value>,
     pub(super) calls: Vec<String>,
     pub(super) faults: HashMap<String, Fault>,
@@ -271,6 +285,7 @@ impl Fakes {
             .as_str()
             .unwrap_or("?")
             .to_owned();
+        let id = if id == CONSTANT_ID { name.clone() } else { id };
         let by_name = |world: &World| {
             world
                 .objects
@@ -477,7 +492,9 @@ impl Provider for Fakes {
         progress("working");
         let mut world = self.0.lock().unwrap();
         let id = match request.prior.attribute("id").as_str() {
+            Some(CONSTANT_ID) => name.clone(),
             Some(id) => id.to_owned(),
+            None if world.ids != IdScheme::Generated && name != "?" => name.clone(),
             None => {
                 world.next += 1;
                 format!("id-{}", world.next)
@@ -498,6 +515,9 @@ impl Provider for Fakes {
             };
         }
         let mut value = set(&request.planned, "id", id.clone().into());
+        if world.ids == IdScheme::Constant {
+            value = set(&value, "id", CONSTANT_ID.into());
+        }
         if fault == Some(Fault::Contradict) {
             value = set(&value, "name", "else".into());
         }

@@ -12,8 +12,8 @@ pub enum Relation {
     /// whatever their types and providers.
     Identity,
     /// Like [`Self::Identity`], for an object that holds no data, such as an attachment or a
-    /// setting. If it is deleted through another resource, the host creates it again instead of
-    /// refusing the plan.
+    /// setting. If it is deleted through another resource, the plan replaces it instead of
+    /// failing.
     Link,
     /// Like [`Self::Identity`], for an ID that no other object has in any location.
     GlobalId,

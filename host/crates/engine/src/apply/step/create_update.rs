@@ -218,6 +218,7 @@ impl RunningStep<'_> {
         };
         self.check_policies(&plan.planned)?;
         let admitted = self.admit(&provider, &plan.handle)?;
+        self.claim_object(&Value::Null, &plan)?;
         self.check_ownership(&provider, &Value::Null, &plan.planned)
             .await?;
 
@@ -464,6 +465,7 @@ impl RunningStep<'_> {
         }
 
         let admitted = self.admit(&provider, &plan.handle)?;
+        self.claim_object(&prior, &plan)?;
         let guard = self.context.create_guard.as_ref();
         if guard.is_some_and(|guard| guard.is_renamed(&prior, &plan.planned)) {
             self.check_ownership(&provider, &prior, &plan.planned)

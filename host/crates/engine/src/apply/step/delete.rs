@@ -1,7 +1,6 @@
 //! Steps that delete an object: the current one, the previous one in a replacement, or one that a
 //! failed replacement left behind.
 
-use pravo_diag::Diagnostic;
 use pravo_model::Value;
 use pravo_model::plan::Action;
 use pravo_model::provider::ApplyRequest;
@@ -10,7 +9,6 @@ use pravo_model::state::{Change, IntentAction, Status};
 use super::call::ChangeOutcome;
 use super::{RunningStep, StepOutcome};
 use crate::diagnostics::Failed;
-use crate::objects::is_same_object;
 use crate::providers::calls::ProviderCalls;
 use crate::providers::pool::RunningProvider;
 use crate::records::{CurrentObject, Handle};
@@ -91,8 +89,6 @@ impl RunningStep<'_> {
     /// Deletes the deposed object with this `key`, if the record still has it.
     ///
     /// A deposed object is an old one that a `create_before_destroy` replacement has yet to delete.
-    /// If it turns out to be the same real object as the current one, it is only dropped from the
-    /// record.
     pub(super) async fn delete_deposed(
         &mut self,
         key: &str,
@@ -136,14 +132,6 @@ impl RunningStep<'_> {
                 ..record.clone()
             });
 
-        let old = job.subject.restore(&deposed.object);
-        let new = job.subject.restore_current(Some(record));
-        if let Some(rest) = &rest
-            && is_same_object(&job.subject, &old, &new)
-        {
-            return self.forget_deposed(key, rest.clone(), operation).await;
-        }
-
         let kept = |object: Object| {
             let mut record = record.clone();
             for deposed in &mut record.deposed {
@@ -167,36 +155,8 @@ impl RunningStep<'_> {
         .await
     }
 
-    /// Removes a deposed object from the record without deleting it, because it has turned out to
-    /// be the same as the current object. A plan cannot detect that while the identity is unknown.
-    async fn forget_deposed(
-        &mut self,
-        key: &str,
-        rest: Record,
-        operation: Operation,
-    ) -> Result<StepOutcome, Failed> {
-        self.commit(vec![
-            Change::Put(rest.clone().into()),
-            self.close_intent(Some(key.to_owned())),
-        ])
-        .await?;
-        self.step_result.record = Some(Some(rest));
-        let identity = self.job.subject.schema().identity.join(", ");
-        let text = format!(
-            "{}: the previous object is not destroyed, since the new one has the same {identity}",
-            self.step_result.address
-        );
-        self.step_result
-            .diagnostics
-            .push(Diagnostic::warning("apply.same_identity", text));
-        if let (Some((began, id)), Operation::DeletePrevious) = (&self.job.replacing, operation) {
-            self.event(self.completed_event(operation, *began, id.clone()));
-        }
-        Ok(StepOutcome::Unchanged)
-    }
-
     /// Deletes an object: writes the intent, runs the provisioners, calls the provider and records
-    /// the result.
+    /// the result. An object that turns out to be still in use is only dropped from the record.
     ///
     /// `key` is set if the object is a deposed one. `rest` is the record without the object, or
     /// `None` if nothing remains of the record. `kept` builds the record from whatever a failed
@@ -218,6 +178,10 @@ impl RunningStep<'_> {
         rest: Option<Record>,
         kept: &(dyn Fn(Object) -> Record + Sync),
     ) -> Result<StepOutcome, Failed> {
+        if let Some(user) = self.remaining_user(object, key.is_some()).await? {
+            return self.leave_to(&user, key, rest, operation).await;
+        }
+
         let job = self.job;
         let provider = self
             .context

@@ -41,8 +41,7 @@ pub(crate) fn check(
             && !dispatcher.to_replace.contains(&object.address)
     });
 
-    let mut findings = shared_files(draft);
-    findings.extend(duplicates(draft));
+    let mut findings = duplicates(draft);
     findings.extend(deleted_imports(draft));
     findings.extend(replaced.map(|(_, import)| replaced_import(import)));
     for begun in interrupted {
@@ -95,26 +94,6 @@ fn duplicates(draft: &DraftPlan<'_>) -> Vec<Diagnostic> {
         }
     }
     errors
-}
-
-/// Warns about files that two resources write. Their types are not exclusive, so this is no error.
-fn shared_files(draft: &DraftPlan<'_>) -> Vec<Diagnostic> {
-    let DraftPlan { graph, objects, .. } = draft;
-    let warning = |(file, _): (&ObjectDescription, &VisitedNode)| {
-        let first = objects.with_identity_of(file, ObjectSide::Planned).next()?;
-        (first.address != file.address).then(|| {
-            let summary = format!("{} and {} write the same file", first.address, file.address);
-            Diagnostic::warning("plan.duplicate", summary)
-                .with_help("each overwrites the other, and deleting either removes the file: give them different paths")
-        })
-    };
-    graph
-        .changes(objects.all(ObjectSide::Planned))
-        .filter(|(_, new)| {
-            new.subject.storage() == Storage::LocalFile && !new.subject.schema().exclusive
-        })
-        .filter_map(warning)
-        .collect()
 }
 
 /// Refuses to give a resource the object `begun`, whose create was interrupted at an address that

@@ -7,7 +7,7 @@
 //! |---|---|
 //! | Do the options name something that exists? | `options` |
 //! | Do two resources ask for one object, or is an import deleted? | `identities` |
-//! | Does a new object hit an existing one? | `overwrites` |
+//! | Does a write hit the object of another resource? | `overwrites` |
 //! | What does a deletion take with it? | `containers` for `contains` patterns, `losses` for all relations |
 //! | What refers to an object that changes? | `referrers` |
 //! | What else may a change affect? | `suspects` |

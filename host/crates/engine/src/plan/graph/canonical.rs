@@ -3,10 +3,10 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use pravo_model::Address;
 use pravo_model::provider::ProviderBinding;
+use pravo_model::{Address, Path, Value};
 
-use crate::providers::instances::ProviderInstances;
+use crate::providers::instances::{ProviderInstances, stored};
 use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
 use crate::records::location::AUTHORITY;
@@ -21,16 +21,23 @@ pub(crate) struct KnownProviders<'a> {
 /// A provider package, and the address and the login of a location.
 type LocationKey = (String, BTreeMap<String, String>, BTreeMap<String, String>);
 
+/// A provider with its grants, its location, and the settings that may select an account.
+type LoginKey = (ProviderBinding, Option<LocationKey>, Vec<(Path, Value)>);
+
 /// Maps each instance to the first one that was seen with the same provider and location.
 #[derive(Default)]
 pub(crate) struct CanonicalInstances {
     by_instance: HashMap<Address, Address>,
     by_site: HashMap<LocationKey, Address>,
+    /// For the types that do not identify their objects.
+    by_instance_and_login: HashMap<Address, Address>,
+    by_login: HashMap<LoginKey, Address>,
 }
 
 impl CanonicalInstances {
     /// The instance that stands for `instance` and all others with the same location. For a type
-    /// that does not identify its objects, each instance stands for itself.
+    /// that does not identify its objects, they also need the same credentials, since
+    /// one address may serve many accounts.
     pub(crate) fn of(
         &mut self,
         providers: KnownProviders<'_>,
@@ -38,7 +45,15 @@ impl CanonicalInstances {
         instance: &Address,
     ) -> Address {
         if !subject.features().identifies_objects {
-            return instance.clone();
+            let known = self.by_instance_and_login.entry(instance.clone());
+            let canonical = known.or_insert_with(|| match login(providers, instance, subject) {
+                Some(login) => {
+                    let first = self.by_login.entry(login);
+                    first.or_insert_with(|| instance.clone()).clone()
+                }
+                None => instance.clone(),
+            });
+            return canonical.clone();
         }
         let canonical = self.by_instance.entry(instance.clone()).or_insert_with(|| {
             match site(providers, instance, &subject.binding) {
@@ -52,6 +67,29 @@ impl CanonicalInstances {
         });
         canonical.clone()
     }
+}
+
+/// What decides which objects a provider instance reaches. `None` if the instance is no longer in
+/// the specification, or its configuration is not known yet.
+fn login(providers: KnownProviders<'_>, instance: &Address, subject: &Subject) -> Option<LoginKey> {
+    let provider = providers.instances.at(instance)?;
+    let binding = &provider.instance.binding;
+    let config = &provider.instance.config;
+    if !config.is_wholly_known() {
+        return None;
+    }
+
+    let site = site(providers, instance, binding);
+    if site.is_none() || !subject.behaviour().has_known_settings {
+        return Some((binding.clone(), site, vec![(Path::root(), config.clone())]));
+    }
+    let marked = &provider.instance.sensitive;
+    let mut paths = stored::secrets(providers.pool.providers(), &binding.package, config, marked);
+    paths.extend(provider.instance.ephemeral.iter().cloned());
+    let secrets = paths
+        .into_iter()
+        .filter_map(|path| Some((path.clone(), config.get(&path)?.clone())));
+    Some((binding.clone(), site, secrets.collect()))
 }
 
 /// Where a provider instance points. `None` if it cannot be configured or has no address.

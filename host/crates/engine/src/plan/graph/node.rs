@@ -211,8 +211,8 @@ pub(crate) struct VisitedNode {
     /// Where `ignore_changes` keeps a value that the code does not have. The plan hides these, but
     /// they do not become marks.
     pub(crate) set_elsewhere: Vec<Path>,
-    /// Whether a replacement cannot create first, because the old object is of a different type or
-    /// is the same real object as the new one.
+    /// Whether a replacement cannot create first, because the old object is of a different type,
+    /// is the same real object as the new one, or goes with another object.
     pub(crate) destroys_first: bool,
     /// The type of the old object, if it differs.
     pub(crate) replaces_type: Option<String>,

@@ -93,7 +93,7 @@ impl DraftPlan<'_> {
 
             if !visited.before.is_null() {
                 // An object that is replaced by one of another type has the relations of its own.
-                let prior = if visited.replaces_type.is_some()
+                let mut prior = if visited.replaces_type.is_some()
                     && let Some(record) = &record
                     && let Ok(old_subject) = Subject::of_record(providers.pool, record)
                     && let Some(object) = &record.object
@@ -106,6 +106,13 @@ impl DraftPlan<'_> {
                         recorded.clone().or(planned.clone()),
                     )
                 };
+                // The old object is deleted through the instance of its record, whose login may
+                // differ from that of the body.
+                if let Some(record) = &record
+                    && !subject.features().identifies_objects
+                {
+                    prior.family.instance = self.canonical.of(providers, subject, &record.instance);
+                }
                 self.objects.add(prior);
             }
             if !visited.after.is_null() {
@@ -130,7 +137,9 @@ impl DraftPlan<'_> {
                 && let Ok(subject) = Subject::of_record(providers.pool, &record)
             {
                 let objects = ObjectDescription::all_stored(&subject, &record);
-                for object in objects.filter(|object| object.side == ObjectSide::Deposed) {
+                for mut object in objects.filter(|object| object.side == ObjectSide::Deposed) {
+                    object.family.instance =
+                        self.canonical.of(providers, &subject, &record.instance);
                     self.objects.add(object);
                 }
             }
@@ -146,10 +155,22 @@ impl DraftPlan<'_> {
         providers: KnownProviders<'_>,
         is_wanted: impl Fn(&Subject) -> bool,
     ) -> Result<(), StateError> {
+        self.index_records_of(providers, |_| true, is_wanted)
+    }
+
+    /// Like [`Self::index_records`], but loads only the records of the nodes that `may_be_wanted`
+    /// accepts.
+    pub(crate) fn index_records_of(
+        &mut self,
+        providers: KnownProviders<'_>,
+        may_be_wanted: impl Fn(&Node) -> bool,
+        is_wanted: impl Fn(&Subject) -> bool,
+    ) -> Result<(), StateError> {
         for id in self.graph.ids() {
             let node = self.graph.node(id);
             let is_missing = node.kind == Kind::Resource
                 && node.visited().is_none()
+                && may_be_wanted(node)
                 && self.objects.get(&node.address, ObjectSide::Prior).is_none();
             if is_missing
                 && let Some(record) = self.refreshed_record(node)?

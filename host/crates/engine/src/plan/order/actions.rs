@@ -132,6 +132,16 @@ pub(crate) fn deleted_objects<'d>(
     draft: &'d DraftPlan<'_>,
     actions: &[PlannedAction],
 ) -> Vec<&'d ObjectDescription> {
+    let mut deleted = deleted_objects_and_files(draft, actions);
+    deleted.retain(|old| old.is_in_service);
+    deleted
+}
+
+/// Like [`deleted_objects`], together with the local files.
+pub(crate) fn deleted_objects_and_files<'d>(
+    draft: &'d DraftPlan<'_>,
+    actions: &[PlannedAction],
+) -> Vec<&'d ObjectDescription> {
     let retiring = actions.iter().filter(|action| action.deposed.is_some());
     let retiring: HashSet<_> = retiring.map(|action| &action.target.address).collect();
     let deposed = draft
@@ -139,7 +149,9 @@ pub(crate) fn deleted_objects<'d>(
         .all(ObjectSide::Deposed)
         .filter(|old| retiring.contains(&old.address));
     let deleted = draft.deleted().map(|(old, _)| old).chain(deposed);
-    deleted.filter(|old| old.is_in_service).collect()
+    deleted
+        .filter(|old| old.is_in_service || old.is_local_file)
+        .collect()
 }
 
 /// The action that deletes one deposed object of `record`.

@@ -49,6 +49,8 @@ pub(crate) struct OrderConstraints<'a> {
     pub(crate) invocations: &'a [PlannedInvocation],
     /// The first address deletes the real object that the second creates.
     pub(crate) successors: &'a [(Address, Address)],
+    /// The first address has a deposed object that the second creates again.
+    pub(crate) successors_of_deposed: &'a [(Address, Address)],
     pub(crate) precedences: &'a [DeletionPrecedence],
     /// Unchanged addresses whose dependents still wait for their dependencies.
     pub(crate) relays: &'a [(Address, Dependencies)],
@@ -210,6 +212,19 @@ impl<'t> StepGraph<'t> {
         }
     }
 
+    /// Makes the creation at `new` wait for the deletions of the deposed objects of `old`.
+    fn order_successor_of_deposed(&mut self, old: &Address, new: &Address) {
+        let Some(&create) = self.main.get(new) else {
+            return;
+        };
+        let current = self.delete.get(old).copied();
+        for deletion in self.deletions.get(old).cloned().unwrap_or_default() {
+            if Some(deletion.step) != current {
+                self.add_need(create, deletion.step);
+            }
+        }
+    }
+
     /// The steps after which everything in a set has been created or updated.
     fn all_made(&mut self, dependencies: &Dependencies) -> Vec<usize> {
         match dependencies.parts() {
@@ -344,6 +359,9 @@ pub(crate) fn steps(
     invoke_in_order(targets.len(), constraints.invocations, &mut steps);
     for (old, new) in constraints.successors {
         steps.order_successor(old, new);
+    }
+    for (old, new) in constraints.successors_of_deposed {
+        steps.order_successor_of_deposed(old, new);
     }
 
     if !steps.deletions.is_empty() {

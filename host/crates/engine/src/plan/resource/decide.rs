@@ -51,6 +51,8 @@ pub(crate) struct ResourceFacts<'a> {
     pub(crate) requested: bool,
     /// Whether its `replace_triggered_by` fires.
     pub(crate) triggered: bool,
+    /// Whether its object goes with another one that the plan deletes.
+    pub(crate) is_cascading: bool,
     /// Whether `--relocate` or `--also-at` applies to it, or a change needs its current values.
     pub(crate) must_read: bool,
     /// Whether the state follows Terraform's.
@@ -132,6 +134,8 @@ impl PlanRules<'_> {
         let differs = (facts.fingerprint.is_none() || recorded != facts.fingerprint) && !is_done;
         let cause = if requested {
             Some(Reason::Requested)
+        } else if facts.is_cascading {
+            Some(Reason::Cascade)
         } else if facts.triggered {
             Some(Reason::Dependency)
         } else if differs {
@@ -141,6 +145,7 @@ impl PlanRules<'_> {
         } else {
             None
         };
+        let replace = requested || facts.is_cascading || facts.triggered;
         let reached = cause.is_some()
             || !intents.is_empty()
             || head.is_none_or(|head| head.status != Status::Ready);
@@ -182,9 +187,7 @@ impl PlanRules<'_> {
                     },
                 ));
             }
-            RecoveredRecord::Unverified(record) if requested || facts.triggered => {
-                (Some(record), cause, true)
-            }
+            RecoveredRecord::Unverified(record) if replace => (Some(record), cause, true),
             RecoveredRecord::Unverified(record) => {
                 (Some(record), Some(Reason::Configuration), true)
             }
@@ -210,7 +213,7 @@ impl PlanRules<'_> {
             reason,
             read,
             plans_first,
-            replace: requested || facts.triggered,
+            replace,
             is_settled,
         }))
     }

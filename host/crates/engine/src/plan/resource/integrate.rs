@@ -355,9 +355,8 @@ impl Integrator<'_> {
         plan: ResourcePlan,
     ) -> Result<(), Diagnostic> {
         let is_retyped = matches!(source, PriorSource::Retyped { .. });
-        let same_instance = record.is_none_or(|record| record.instance == visited.instance_address);
-        visited.destroys_first = is_retyped
-            || same_instance && is_same_object(&visited.subject, &visited.before, &plan.planned);
+        // An object that goes with its container cannot wait for its own successor.
+        visited.destroys_first = is_retyped || visited.reason == Some(Reason::Cascade);
         visited.action = match plan.verdict {
             PlanVerdict::NoOp => Action::NoOp,
             PlanVerdict::Create if is_retyped => Action::DeleteThenCreate,
@@ -384,12 +383,6 @@ impl Integrator<'_> {
                 return Err(error);
             }
             self.report.unless_moved.push(error);
-        }
-        if plan.verdict == PlanVerdict::Replace
-            && body.meta.create_before_destroy
-            && visited.destroys_first
-        {
-            self.report.warnings.push(destroyed_first(&visited.subject));
         }
         visited.after = plan.planned;
         visited.handle = plan.handle;
@@ -704,22 +697,6 @@ fn encoded_object(
     (!current.value.is_null())
         .then(|| visited.subject.store(current, &visited.sensitive_before))
         .transpose()
-}
-
-/// The warning for a replacement that ignores `create_before_destroy` because both objects have the
-/// same identity.
-fn destroyed_first(subject: &Subject) -> Diagnostic {
-    let address = subject.address();
-    let identity = subject.schema().identity.join(", ");
-    Diagnostic::warning(
-        "plan.same_identity",
-        format!("{address} is destroyed first, despite create_before_destroy"),
-    )
-    .with_detail(format!(
-        "The old and the new object have the same {identity}: destroying the old one afterwards \
-         would destroy the new one."
-    ))
-    .with_path(format!("{address}.$lifecycle.create_before_destroy"))
 }
 
 /// Removes the deposed objects that have the ID of the imported object. After an interrupted

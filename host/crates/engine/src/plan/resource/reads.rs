@@ -44,6 +44,8 @@ pub(crate) struct RequiredReads {
     /// The provider instances that are in another account than Terraform's records. Their objects
     /// are held back instead of being read.
     other_accounts: HashMap<Address, LocationMismatch>,
+    /// The resources that are replaced, because their objects go with one that the plan deletes.
+    cascading: HashSet<Address>,
     pub(crate) ephemerals: NeededEphemerals,
     /// The first reason that was found for each read. It never decides whether that read happens.
     causes: HashMap<Address, Cause>,
@@ -119,6 +121,15 @@ impl RequiredReads {
 
     pub(crate) fn is_deferred(&self, address: &Address) -> bool {
         self.deferred.contains(address)
+    }
+
+    /// Has a new pass replace a resource, because its object goes with one that the plan deletes.
+    pub(crate) fn replace_in_new_pass(&mut self, address: Address) {
+        self.is_pass_outdated |= self.cascading.insert(address);
+    }
+
+    pub(crate) fn is_cascading(&self, address: &Address) -> bool {
+        self.cascading.contains(address)
     }
 
     /// Notes that a provider instance is in another account than its records. Returns whether that

@@ -8,12 +8,13 @@
 //! - a record was skipped although its login has changed and its account is not confirmed,
 //! - a failure may be due to another account than that of Terraform's records,
 //! - a data source that was answered from its record has to be read,
-//! - a data source has to wait for a deletion, or
+//! - a data source has to wait for a deletion,
+//! - an object goes with one that the plan deletes, and has to be replaced, or
 //! - one address gains the object that another one loses, which is a move.
 //!
-//! Each restart adds an ephemeral, a record to read, an account, a deferred read or a matched
-//! resource, and none is added twice, so the passes come to an end. [`RequiredReads`] keeps all of
-//! those but the moves.
+//! Each restart adds an ephemeral, a record to read, an account, a deferred read, a replacement or
+//! a matched resource, and none is added twice, so the passes come to an end. [`RequiredReads`]
+//! keeps all of those but the moves.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -23,6 +24,7 @@ use pravo_model::front_end::{Conversation, Language};
 use pravo_model::plan::Action;
 use pravo_model::specification::Output;
 
+use super::finish::Finished;
 use super::planner::{AbortedPass, Planner};
 use super::request::PlanRun;
 use super::surveyed::resolve_aliases;
@@ -176,7 +178,11 @@ async fn plan(
             Err(AbortedPass::Restart) => planner.dispatcher.jobs.abandon().await?,
             // An import must not take over another address's record, so it implies no move.
             Ok(invocations) if mode.is_import() => {
-                return complete(request, planner, invocations, specification);
+                match complete(request, planner, invocations, specification)? {
+                    Finished::Plan(plan) => return Ok(*plan),
+                    Finished::Outdated(reads) => learned.reads = reads.for_next_pass(),
+                }
+                continue;
             }
             Ok(invocations) => {
                 let moved = learned
@@ -193,7 +199,11 @@ async fn plan(
                     let graph = &planner.draft.graph;
                     dispatcher.late_reads.defer(graph, &mut dispatcher.reads);
                     if !dispatcher.reads.needs_new_pass() {
-                        return complete(request, planner, invocations, specification);
+                        match complete(request, planner, invocations, specification)? {
+                            Finished::Plan(plan) => return Ok(*plan),
+                            Finished::Outdated(reads) => learned.reads = reads.for_next_pass(),
+                        }
+                        continue;
                     }
                 }
                 for address in &moved {
@@ -211,7 +221,7 @@ fn complete(
     mut planner: Planner<'_>,
     invocations: Vec<PlannedInvocation>,
     mut specification: Box<dyn Conversation>,
-) -> Result<Plan, Failure> {
+) -> Result<Finished, Failure> {
     let options = &request.options;
     let mode = planner.dispatcher.rules.mode;
     if mode.is_first_round() {
@@ -245,8 +255,11 @@ fn complete(
 
     // Only now has the evaluation read all its files.
     let inputs = specification.inputs().hashes();
-    let mut plan = finish::finish(planner, invocations)
+    let finished = finish::finish(planner, invocations)
         .map_err(|failure| located(failure, specification.as_ref()))?;
+    let Finished::Plan(mut plan) = finished else {
+        return Ok(finished);
+    };
     check_deletions(&plan, specification.as_ref())?;
     locate(&mut plan.document.warnings, specification.locator());
     locate(&mut plan.blocked, specification.locator());
@@ -296,7 +309,7 @@ fn complete(
     );
     // Freeing a large evaluation takes a while, and nothing has to wait for it.
     let _ = std::thread::Builder::new().spawn(move || drop(specification));
-    Ok(plan)
+    Ok(Finished::Plan(plan))
 }
 
 /// Refuses to delete an object that code which could not be evaluated may declare or protect.

@@ -1,6 +1,6 @@
 //! Vault. A key is a path in its API, so that the generic types meet the specific ones.
 
-use pravo_model::schema::Relation::{Alters, Contains, Identity, Inside, Keeps, Overlaps};
+use pravo_model::schema::Relation::{Alters, Contains, Identity, Inside, Keeps, Link, Overlaps};
 
 use super::Rows;
 
@@ -50,12 +50,27 @@ pub(crate) const ROWS: Rows = &[
         &[(Inside, "vault:{namespace?}:sys/mounts/{path:trim}")],
     ),
     (
-        "vault_kv_secret vault_generic_secret vault_generic_endpoint",
+        "vault_kv_secret vault_generic_secret",
         &[(Identity, "vault:{namespace?}:{path:trim}")],
     ),
+    // An endpoint that is neither read nor deleted only gets requests, such as lookups or logins.
     (
         "vault_generic_endpoint",
-        &[(Keeps, "{disable_delete=true}")],
+        &[
+            (
+                Identity,
+                "vault:{namespace?}:{path:trim}{disable_read!=true}",
+            ),
+            (
+                Identity,
+                "vault:{namespace?}:{path:trim}{disable_delete!=true}",
+            ),
+            (
+                Link,
+                "vault:{namespace?}:{path:trim}{disable_read=true}{disable_delete=true}",
+            ),
+            (Keeps, "{disable_delete=true}"),
+        ],
     ),
     (
         "vault_kv_secret_v2",

@@ -188,6 +188,7 @@ impl Dispatcher<'_> {
             expires: node.expires,
             requested: self.to_replace.contains(&body.address),
             triggered: self.triggers.fire_for(&draft.graph, &body.address),
+            is_cascading: self.reads.is_cascading(&body.address),
             must_read: self.reads.is_required(&body.address)
                 || self
                     .rules

@@ -1,8 +1,11 @@
 //! The second phase: lets the change of one node affect those of others.
 
 use std::collections::{BTreeSet, HashSet};
+use std::sync::Arc;
 
 use pravo_model::Address;
+use pravo_model::plan::{Action, Reason};
+use pravo_model::provider::Storage;
 use pravo_model::schema::Relation;
 use pravo_model::state::StateError;
 
@@ -11,7 +14,7 @@ use crate::objects::ObjectSide;
 use crate::plan::checks::{containers, losses, other_projects, overwrites, referrers, suspects};
 use crate::plan::graph::canonical::KnownProviders;
 use crate::plan::graph::draft::DraftPlan;
-use crate::plan::graph::node::NodeId;
+use crate::plan::graph::node::{Node, NodeId};
 use crate::plan::order::actions::{PlannedAction, planned_actions};
 use crate::plan::order::renames::ApparentRename;
 use crate::plan::order::{
@@ -37,6 +40,8 @@ pub(super) struct AdjustedPlan<'a> {
     pub(super) renames: Vec<ApparentRename>,
     /// The addresses whose objects have to be deleted before their successors are created.
     pub(super) destroyed_first: HashSet<Address>,
+    /// Whether the deletions take objects with them, which a new pass has to replace.
+    pub(super) is_outdated: bool,
 }
 
 /// What this round of an apply does not touch.
@@ -96,6 +101,7 @@ pub(super) fn adjust(
 
     // An object cannot exist twice, so making way for a successor takes precedence over
     // `create_before_destroy`.
+    replacements::destroy_same_object_first(draft);
     let mut successors = replacements::successors(draft);
     successors.extend(prerequisites::successors(draft));
     replacements::make_way(&mut draft.graph, &successors);
@@ -112,7 +118,11 @@ pub(super) fn adjust(
         .errors
         .extend(dispatcher.block_rules.refusals(touched));
     provisioners::plan(draft, dispatcher, &mut actions);
-    check_effects(draft, dispatcher, &actions)?;
+    index_related(draft, dispatcher.providers())?;
+    let is_outdated = replace_lost_objects(draft, dispatcher, &actions)?;
+    if !is_outdated {
+        check_effects(draft, dispatcher, &actions)?;
+    }
 
     Ok(AdjustedPlan {
         planner,
@@ -127,6 +137,7 @@ pub(super) fn adjust(
         successors,
         renames,
         destroyed_first,
+        is_outdated,
     })
 }
 
@@ -152,22 +163,40 @@ fn check_containers(draft: &mut DraftPlan<'_>, dispatcher: &Dispatcher<'_>) -> R
     draft.report.check()
 }
 
-/// Checks what the final actions do to other objects, and notes that for the apply.
+/// Finds the objects that the final actions take with them, and fails unless a new pass can replace
+/// those. Returns whether there are any for it to replace.
+///
+/// Each pass finds the next level of contents, since a replacement is a deletion too.
+fn replace_lost_objects(
+    draft: &mut DraftPlan<'_>,
+    dispatcher: &mut Dispatcher<'_>,
+    actions: &[PlannedAction],
+) -> Result<bool, Failure> {
+    let review = losses::review(draft, dispatcher, actions);
+    draft.report.losses = review.losses;
+    draft.report.add_findings(review.findings);
+    if review.to_replace.is_empty() {
+        return Ok(false);
+    }
+
+    draft.report.check()?;
+    for address in review.to_replace {
+        dispatcher.reads.replace_in_new_pass(address);
+    }
+    Ok(true)
+}
+
+/// Checks what else the final actions do to other objects, and notes that for the apply.
 fn check_effects(
     draft: &mut DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
     actions: &[PlannedAction],
 ) -> Result<(), Failure> {
-    index_related(draft, dispatcher.providers())?;
     let referrers = referrers::find(draft, dispatcher, actions)?;
-    // The checks leave out the objects that are lost anyway, so they need this first.
-    draft.report.losses = losses::find(draft, actions);
-    let language = dispatcher.rules.language;
     let findings = [
-        losses::check(draft, language),
         losses::check_protected_referrers(draft, &referrers),
-        other_projects::check(draft, language),
-        overwrites::check(draft),
+        other_projects::check(draft, dispatcher.rules.language),
+        overwrites::check(draft, &dispatcher.pool)?,
     ];
     draft.report.add_findings(findings.concat());
     draft.content.suspects = suspects::find(draft, dispatcher)?;
@@ -175,7 +204,7 @@ fn check_effects(
     draft.report.check()
 }
 
-/// Completes the index with the records that a deletion or a create can hit. A plan that changes
+/// Completes the index with the records that a deletion or a write can hit. A plan that changes
 /// only types without declarations loads none.
 fn index_related(
     draft: &mut DraftPlan<'_>,
@@ -185,14 +214,38 @@ fn index_related(
     let deposed = draft.objects.all(ObjectSide::Deposed);
     let going: Vec<_> = draft.deleted().map(|(old, _)| old).chain(deposed).collect();
     let deletes_server = going.iter().any(|old| old.keys.has(Relation::Serves));
-    let is_needed = going.iter().any(|old| old.has_declarations())
-        || draft
-            .created()
-            .any(|(new, change)| overwrites::may_overwrite(new, change));
-    if !is_needed {
+    let mut needs_files = going.iter().any(|old| old.is_local_file);
+    let mut needs_services = going.iter().any(|old| old.has_declarations());
+
+    // An ordinary update is compared only within its type, so that it stays cheap. A rival of
+    // another type would show as drift.
+    let mut updated_types = HashSet::new();
+    for (new, change) in overwrites::writes(draft) {
+        let is_ordinary_update = change.action == Action::Update
+            && change.reason != Some(Reason::Drift)
+            && change.keeps_identity();
+        if new.is_local_file {
+            needs_files = true;
+        } else if is_ordinary_update {
+            updated_types.insert(Arc::clone(&change.subject.type_name));
+        } else {
+            needs_services = true;
+        }
+    }
+    if !needs_files && !needs_services && updated_types.is_empty() {
         return Ok(());
     }
-    draft.index_records(providers, |subject| {
-        subject.has_declarations() || deletes_server && subject.is_in_service()
+
+    let may_be_hit = |node: &Node| match (&node.type_name, node.storage) {
+        // Only its record can tell the type of a resource without a body.
+        (None, _) => needs_files || needs_services,
+        (Some(name), Storage::Service) => needs_services || updated_types.contains(name),
+        (Some(_), Storage::LocalFile) => needs_files,
+        (Some(_), _) => false,
+    };
+    draft.index_records_of(providers, may_be_hit, |subject| {
+        subject.has_declarations()
+            || subject.is_local_file()
+            || deletes_server && subject.is_in_service()
     })
 }

@@ -23,14 +23,26 @@ mod uses;
 use super::planner::Planner;
 use crate::plan::data::plan::Plan;
 use crate::plan::resource::dispatch::invocations::PlannedInvocation;
+use crate::plan::resource::reads::RequiredReads;
 use crate::run::failure::Failure;
+
+/// What becomes of a pass that has decided every node.
+pub(super) enum Finished {
+    Plan(Box<Plan>),
+    /// Its deletions take objects with them, which a new pass has to replace.
+    Outdated(Box<RequiredReads>),
+}
 
 pub(super) fn finish(
     planner: Planner<'_>,
     invocations: Vec<PlannedInvocation>,
-) -> Result<Plan, Failure> {
+) -> Result<Finished, Failure> {
     let checked = check::check(planner)?;
     let adjusted = adjust::adjust(checked, invocations)?;
+    if adjusted.is_outdated {
+        let reads = adjusted.planner.dispatcher.reads;
+        return Ok(Finished::Outdated(Box::new(reads)));
+    }
     let scheduled = schedule::schedule(adjusted)?;
-    assemble::assemble(scheduled)
+    Ok(Finished::Plan(Box::new(assemble::assemble(scheduled)?)))
 }

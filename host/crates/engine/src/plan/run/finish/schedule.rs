@@ -14,9 +14,10 @@ use crate::plan::graph::node::NodeId;
 use crate::plan::graph::stored_edges::StoredEdges;
 use crate::plan::moves::declared::DeclaredMoves;
 use crate::plan::order::actions::PlannedAction;
+use crate::plan::order::contents::ContainerDependencies;
 use crate::plan::order::renames::DeletionPrecedence;
 use crate::plan::order::steps::{OrderConstraints, OrderInput, OutlivingBlock};
-use crate::plan::order::{deleters, renames, stages, steps, untargeted};
+use crate::plan::order::{deleters, renames, replacements, stages, steps, untargeted};
 use crate::plan::resource::dispatch::invocations::PlannedInvocation;
 use crate::plan::resource::late_reads::parent;
 use crate::plan::run::planner::Planner;
@@ -45,6 +46,7 @@ pub(super) fn schedule(adjusted: AdjustedPlan<'_>) -> Result<ScheduledPlan<'_>, 
         successors,
         renames,
         destroyed_first,
+        ..
     } = adjusted;
     let deleters =
         deleters::deletion_instances(&mut planner.draft, &mut planner.dispatcher, &actions)?;
@@ -64,8 +66,9 @@ pub(super) fn schedule(adjusted: AdjustedPlan<'_>) -> Result<ScheduledPlan<'_>, 
     let relays = relays(graph, &actions);
     let unchanged = unchanged_dependencies(graph, &planner.moves, &actions, &stored);
     let outliving = outliving_blocks(graph, &actions);
+    let successors_of_deposed = replacements::successors_of_deposed(&planner.draft);
 
-    let order = |renamed: &[(Address, Address)]| {
+    let order = |renamed: &[(Address, Address)], containers: &ContainerDependencies| {
         let destroyed_first = destroyed_first
             .iter()
             .chain(renamed.iter().map(|(old, _)| old))
@@ -74,16 +77,16 @@ pub(super) fn schedule(adjusted: AdjustedPlan<'_>) -> Result<ScheduledPlan<'_>, 
         let constraints = OrderConstraints {
             invocations: &invocations,
             successors: &[&successors, renamed].concat(),
+            successors_of_deposed: &successors_of_deposed,
             precedences: &precedences,
             relays: &relays,
             stages: &stages,
             unchanged: &unchanged,
             outliving: &outliving,
         };
-        steps::steps(
-            &order_inputs(&actions, &stored, &destroyed_first, &late_readers),
-            constraints,
-        )
+        let mut inputs = order_inputs(&actions, &stored, &destroyed_first, &late_readers);
+        add_container_dependencies(&mut inputs, containers);
+        steps::steps(&inputs, constraints)
     };
 
     let mut renamed = renames::namesakes(&planner.draft);
@@ -94,8 +97,14 @@ pub(super) fn schedule(adjusted: AdjustedPlan<'_>) -> Result<ScheduledPlan<'_>, 
             .map(|rename| (rename.old, rename.new)),
     );
     // Renames are only guesses, so all are dropped if any forms a cycle with the dependencies.
-    let mut steps = order(&renamed)
-        .or_else(|_| order(&[]))
+    // If the code contradicts the order of a container and its contents, the code wins, and the
+    // reads after the steps find what was lost.
+    let containers = ContainerDependencies::of(&planner.draft);
+    let no_containers = ContainerDependencies::default();
+    let mut steps = order(&renamed, &containers)
+        .or_else(|_| order(&[], &containers))
+        .or_else(|_| order(&renamed, &no_containers))
+        .or_else(|_| order(&[], &no_containers))
         .map_err(Failure::of)?;
     let kept = untargeted::leave_deposed(&planner.dispatcher, &actions, &mut steps);
     planner.draft.report.warnings.extend(kept);
@@ -280,4 +289,16 @@ fn order_inputs(
         }
     };
     actions.iter().map(input).collect()
+}
+
+/// Orders the contents of deleted containers as if their code referred to the containers.
+fn add_container_dependencies(inputs: &mut [OrderInput], containers: &ContainerDependencies) {
+    for input in inputs.iter_mut().filter(|input| input.deposed.is_none()) {
+        if let Some(former) = containers.former.get(&input.address) {
+            input.stored = input.stored.union(&former.iter().cloned().collect());
+        }
+        if let Some(future) = containers.future.get(&input.address) {
+            input.dependencies = input.dependencies.union(&future.iter().cloned().collect());
+        }
+    }
 }
