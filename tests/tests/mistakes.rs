@@ -316,14 +316,14 @@ $random: random.#Provider
     let sandbox = Sandbox::with(&code("net: random_pet: name: web", ""));
     sandbox.pravo("init --approve").exits(0);
     sandbox.pravo("apply --auto-approve").exits(0);
-    for (from, status) in [
-        (r#"module.net.random_pet.name["web"]"#, 1),
-        ("module.net.random_pet.name.web", 0),
+    for from in [
+        r#"module.net.random_pet.name["web"]"#,
+        "module.net.random_pet.name.web",
     ] {
         sandbox.write("main.cue", code("pet", &format!("$from: {from:?}")));
         sandbox
             .pravo("plan")
-            .exits(status)
+            .exits(1)
             .says(&[r#"write $from: "net.random_pet.name.web""#]);
     }
 }

@@ -59,6 +59,7 @@ pages! {
         dead_tests,
         deletion_reasons,
         final_values,
+        forgotten_variables,
         incomplete_code,
         files,
         fn_package,
@@ -78,6 +79,7 @@ pages! {
         pipelines,
         plans,
         policies,
+        protection,
         providers,
         pull_requests,
         reading_plans,
@@ -92,6 +94,7 @@ pages! {
         syncing,
         tags,
         testing,
+        unmatched_addresses,
         without_secrets,
     ],
     reference_details in "tests/pages/reference": [

@@ -347,6 +347,16 @@ fn a_value_that_is_no_longer_published_is_named() {
         .pravo("plan")
         .exits(1)
         .says(&["Error: the root net has no output id\n"]);
+    lenient.pravo(APPLY).exits(1).says(&[
+        "Error: pet would be destroyed, because another root no longer publishes $roots.net.id, \
+         $roots.net.size",
+    ]);
+    let code = std::fs::read_to_string(lenient.path().join("main.cue")).unwrap();
+    lenient.write("main.cue", code.replace("*0 | int", "0"));
+    lenient.pravo("plan").exits(0).prints(&["1 to destroy"]);
+
+    // A default that loses nothing is only pointed out.
+    lenient.write("main.cue", code.replace("*0 | int", "*5 | int"));
     lenient.pravo("plan").exits(0).says(&[
         "Warning: the root net no longer publishes size, so the default in $roots is used\n",
     ]);

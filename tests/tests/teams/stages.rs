@@ -485,7 +485,10 @@ pet: $random.#Resource.random_pet & {prefix: "\(size)\(release)", length: words}
 "#,
     );
     let changed = |options: &str| {
-        let ran = sandbox.pravo(&format!("plan {options}")).exits(0);
+        // Without `--replace`, a forgotten variable would stop the plan.
+        let ran = sandbox
+            .pravo(&format!("plan --replace pet {options}"))
+            .exits(0);
         let output = ran.stdout + &ran.stderr;
         let line = output
             .lines()
@@ -508,7 +511,7 @@ pet: $random.#Resource.random_pet & {prefix: "\(size)\(release)", length: words}
     let state = std::fs::read(sandbox.path().join("pravo.state")).unwrap();
     assert!(!state.windows(7).any(|bytes| bytes == b"hunter2"));
 
-    sandbox.pravo("plan --out saved").exits(0);
+    sandbox.pravo("plan --replace pet --out saved").exits(0);
     sandbox.pravo("apply saved").exits(0);
     assert_eq!(changed("-t release=1"), "");
     assert_eq!(changed("-t release=2"), "release: 1 (default) → 2");

@@ -93,6 +93,7 @@ pub use self::{
     front_end::FrontEnd,
     front_end::known_objects::{KnownObject, KnownObjects},
     hints::names::apparent_name,
+    inspect::avoidable_losses::EvaluatedBodies,
     inspect::context::PlanContext,
     inspect::evaluate::{Evaluation, for_each_body},
     inspect::generate::{Generated, GeneratedConfig},

@@ -137,7 +137,7 @@ impl Engine<'_> {
         };
 
         let then = TransactionId(first.0.saturating_sub(1));
-        let surveyed = undo.survey(configuring, &mut specification).await;
+        let surveyed = undo.survey(state, configuring, &mut specification).await;
         if let Err(failure) = surveyed.and_then(|()| undo.read_history(state, then, excludes)) {
             undo.close().await;
             return Err(failure);
@@ -164,6 +164,7 @@ impl Undo {
     /// configures and protects.
     async fn survey(
         &mut self,
+        state: &dyn StateView,
         configuring: ProviderSurvey<'_>,
         specification: &mut Box<dyn Conversation>,
     ) -> Result<(), Failure> {
@@ -201,6 +202,10 @@ impl Undo {
             self.rules.add(rule.clone());
         }
         self.warnings.extend(configured.warnings);
+        self.protection
+            .add_records_without_body(state, specification.as_mut(), |address| {
+                self.declared.contains_key(address)
+            })?;
         Ok(())
     }
 

@@ -23,6 +23,22 @@ pub struct DeletedResource {
     pub type_name: String,
 }
 
+/// What is left in the code of the `prevent_destroy` of a resource that has no body.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RemainingProtection {
+    /// Nothing: the declaration of the resource is gone, or would not protect it.
+    Ended,
+    /// Some code may protect it. The span is that of the setting, if one was found.
+    Possible(Option<Span>),
+    /// All code that would declare the resource also protects it.
+    Certain {
+        /// The place of the setting.
+        span: Span,
+        /// Whether that code spells out the address, whereas a loop could give any name.
+        is_named: bool,
+    },
+}
+
 /// What the engine asks a front end about.
 pub struct DeletionQuery<'a> {
     /// Sorted by address.

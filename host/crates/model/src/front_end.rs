@@ -27,7 +27,9 @@ use pravo_diag::{Diagnostic, SourceMap, Span};
 
 pub use self::language::{Language, Remedy};
 use self::provisioner::Provisioner;
-use crate::deletion_reasons::{DeletionQuery, DeletionReasons};
+use crate::deletion_reasons::{
+    DeletedResource, DeletionQuery, DeletionReasons, RemainingProtection,
+};
 use crate::pattern::AddressPattern;
 use crate::settings::EngineSettings;
 use crate::specification::{
@@ -290,6 +292,13 @@ pub trait Conversation: Send {
     #[doc(hidden)]
     fn resolve_false_cycles(&mut self, _needs: Needs) -> bool {
         false
+    }
+
+    /// Says for each resource without a body whether the code still has its `prevent_destroy`. This
+    /// may evaluate more of the specification, so only [`Conversation::explain_deletions`] may
+    /// follow. The default is for a specification in which no code is ever inactive.
+    fn remaining_protection(&mut self, deleted: &[DeletedResource]) -> Vec<RemainingProtection> {
+        vec![RemainingProtection::Ended; deleted.len()]
     }
 
     /// Says why there are no bodies at the addresses that a plan deletes. This may evaluate more of

@@ -9,8 +9,8 @@ use crate::literals;
 use crate::load::Package;
 use crate::possible_fields::{DECODERS, may_have};
 
-const LIFECYCLE: &str = "$lifecycle";
-const PREVENT_DESTROY: &str = "prevent_destroy";
+pub(crate) const LIFECYCLE: &str = "$lifecycle";
+pub(crate) const PREVENT_DESTROY: &str = "prevent_destroy";
 
 /// A place in some packages that may set `prevent_destroy`.
 pub(crate) fn protection_in(packages: &[Package]) -> Option<Span> {

@@ -27,6 +27,10 @@ pub fn check_plan(plan: &Plan, round: usize, project: &Project, options: &Option
             options.exclude.as_ref() != Some(address) || change.action == Action::NoOp,
             "is changed in spite of --exclude",
         )?;
+        limit(
+            change.action != Action::Delete || !project.protected_without_body.contains(address),
+            "is deleted although its code still has prevent_destroy",
+        )?;
         let is_forgotten = project.forgotten.contains(address);
         limit(
             !(is_forgotten && deletes(change)),

@@ -81,6 +81,7 @@ fn edit(edit: &Edit, project: &Project) -> String {
             handover,
         } => format!("rename {} to {to} (handover: {handover:?})", name(resource)),
         Edit::Forget(id) => format!("forget {}", name(id)),
+        Edit::DropKey(id) => format!("drop the key of {}", name(id)),
         Edit::Remove(id) => format!("remove {}", name(id)),
         Edit::AddInstance(id, instance) => format!(
             "add {}: {:?}, {:?}",

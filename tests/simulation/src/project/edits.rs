@@ -23,6 +23,8 @@ pub enum Edit {
     Remove(Id),
     /// Likewise, but its object is to stay.
     Forget(Id),
+    /// Like `Remove`, but its code stays, as if a loop had lost its key.
+    DropKey(Id),
     AddInstance(Id, Instance),
     /// Its resources go with it.
     RemoveInstance(Id),
@@ -70,7 +72,7 @@ impl Project {
     pub fn inverse(&self, edit: &Edit) -> Option<Edit> {
         Some(match edit {
             Edit::Add(id, _) => Edit::Remove(*id),
-            Edit::Remove(id) | Edit::Forget(id) => {
+            Edit::Remove(id) | Edit::Forget(id) | Edit::DropKey(id) => {
                 Edit::Add(*id, Box::new(self.resources.get(id)?.clone()))
             }
             Edit::Set(id, setting) => {
@@ -114,6 +116,13 @@ impl Project {
                 let resource = self.resources.get(id)?;
                 self.forgotten
                     .extend(resource.from.iter().chain([&resource.address]).cloned());
+                self.remove(*id)?;
+            }
+            Edit::DropKey(id) => {
+                let resource = self.resources.get(id)?;
+                if resource.prevent_destroy {
+                    self.protected_without_body.insert(resource.address.clone());
+                }
                 self.remove(*id)?;
             }
             Edit::Remove(id) => self.remove(*id)?,
@@ -168,6 +177,7 @@ impl Project {
             .values_mut()
             .for_each(|resource| resource.from.retain(|from| from != address));
         self.forgotten.remove(address);
+        self.protected_without_body.remove(address);
     }
 
     fn remove(&mut self, id: Id) -> Option<()> {

@@ -195,6 +195,8 @@ pub struct Project {
     pub generation: u32,
     /// The addresses in `$forget` or in `removed` blocks.
     pub forgotten: BTreeSet<Address>,
+    /// The addresses whose code has `prevent_destroy`, but no longer gives a resource.
+    pub protected_without_body: BTreeSet<Address>,
 }
 
 impl Project {

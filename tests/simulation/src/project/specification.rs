@@ -1,9 +1,11 @@
 //! A project as the engine sees it: a conversation, with attributes that are either values or
 //! questions.
 
+use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_model::deletion_reasons::{DeletedResource, RemainingProtection};
 use pravo_model::front_end::{
     Batch, BlockRule, Conversation, Effect, Event, Inputs, Language, Locator, Relations,
     ReplaceTrigger,
@@ -87,6 +89,7 @@ pub struct ProjectConversation {
     sources: SourceMap,
     span: Span,
     hash: u64,
+    protected_without_body: BTreeSet<Address>,
     /// Instances and bodies that have not been emitted yet.
     instances: Vec<(Id, Draft)>,
     bodies: Vec<(Body, Draft)>,
@@ -110,6 +113,7 @@ impl ProjectConversation {
             sources,
             span,
             hash: hasher.finish(),
+            protected_without_body: project.protected_without_body.clone(),
             instances: Vec::new(),
             bodies: Vec::new(),
             announced: Vec::new(),
@@ -279,7 +283,8 @@ impl ProjectConversation {
             from,
             group: false,
             instance: None,
-            span: self.span,
+            // No two bodies share a `$from`.
+            span: body.span,
         });
         if project.profile == Profile::Terraform {
             draft.relations = Some(Relations {
@@ -415,6 +420,20 @@ impl Conversation for ProjectConversation {
             self.answers[question.0 as usize].replace(answer).is_none(),
             "a question is answered once"
         );
+    }
+
+    fn remaining_protection(&mut self, deleted: &[DeletedResource]) -> Vec<RemainingProtection> {
+        let of = |resource: &DeletedResource| {
+            if self.protected_without_body.contains(&resource.address) {
+                RemainingProtection::Certain {
+                    span: self.span,
+                    is_named: true,
+                }
+            } else {
+                RemainingProtection::Ended
+            }
+        };
+        deleted.iter().map(of).collect()
     }
 
     fn locator(&self) -> &dyn Locator {

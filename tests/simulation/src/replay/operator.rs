@@ -148,11 +148,13 @@ impl Replay {
             .collect::<BTreeSet<&str>>()
         {
             match code {
-                "plan.prevent_destroy" => self
-                    .edit_all("advice: lift prevent_destroy", |resource| {
+                "plan.prevent_destroy" => {
+                    self.project.protected_without_body.clear();
+                    self.edit_all("advice: lift prevent_destroy", |resource| {
                         resource.prevent_destroy = false
-                    }),
-                "move.refused" | "move.struct" => {
+                    })
+                }
+                "move.refused" | "move.struct" | "move.absent" => {
                     self.edit_all("advice: remove $from", |resource| resource.from.clear())
                 }
                 "provider.instance" => self.configure_instances(options),

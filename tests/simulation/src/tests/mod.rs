@@ -1,6 +1,7 @@
 //! The tests, and the variables that choose their histories.
 
 mod branches;
+mod deletions;
 mod determinism;
 mod failed_commits;
 mod interrupts;

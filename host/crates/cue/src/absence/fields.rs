@@ -21,8 +21,8 @@ const MOST_REASONS: usize = 3;
 const MOST_CANDIDATES: usize = 24;
 
 /// The arguments of `@host` for a resource, and for a struct that has resources of its own.
-const RESOURCE: &str = "resource";
-const MODULE: &str = "module";
+pub(super) const RESOURCE: &str = "resource";
+pub(super) const MODULE: &str = "module";
 
 /// Whether some inactive code would put the resource at its path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -458,7 +458,7 @@ impl AbsenceSearch<'_> {
     }
 
     /// The patterns, optional fields and element types of a node that would apply to a new field.
-    fn active_constraints(&mut self, node: Node, label: Label) -> Vec<InactiveCode> {
+    pub(super) fn active_constraints(&mut self, node: Node, label: Label) -> Vec<InactiveCode> {
         let mut found = Vec::new();
         let Some(state) = self.eval.graph.state(node) else {
             return self.optional_declarations(node, label);
@@ -502,22 +502,33 @@ impl AbsenceSearch<'_> {
         found
     }
 
+    /// The written literals of a node, with only the first iteration of each. A large loop may lose
+    /// many keys at once, so the result is cached.
+    fn distinct_literals_of(&mut self, node: Node) -> Rc<[StructInfo]> {
+        if let Some(known) = self.distinct_literals.get(&node) {
+            return Rc::clone(known);
+        }
+        let mut seen = Set::default();
+        let mut literals = self.written_literals(node);
+        literals.retain(|info| seen.insert(info.literal));
+
+        let literals: Rc<[StructInfo]> = literals.into();
+        self.distinct_literals.insert(node, Rc::clone(&literals));
+        literals
+    }
+
     /// The fields of a node whose computed labels could give the name `missing` if their operands
     /// had other values.
-    fn other_names(&mut self, node: Node, missing: Label) -> Vec<InactiveCode> {
-        let literals = self.eval.graph.node(node).structs.len();
-        if !missing.is_regular() || !self.spend_comparisons(literals) {
+    pub(super) fn other_names(&mut self, node: Node, missing: Label) -> Vec<InactiveCode> {
+        let literals = self.distinct_literals_of(node);
+        if !missing.is_regular() || !self.spend_comparisons(literals.len()) {
             return Vec::new();
         }
         let program = Arc::clone(&self.program);
         let name = paths::label_name(&self.eval.graph, missing);
 
-        let mut seen = Set::default();
         let mut found = Vec::new();
-        for StructInfo { literal, frame, .. } in self.written_literals(node) {
-            if !seen.insert(literal) {
-                continue;
-            }
+        for &StructInfo { literal, frame, .. } in literals.iter() {
             for declared in program.code.declarations(literal) {
                 let Declared::Dynamic { label, slot, .. } = declared else {
                     continue;

@@ -15,6 +15,7 @@
 //! | Why does an expression have its value? | `expressions`, `values` |
 //! | Is there a misspelt field, or a file that is left out? | `hints` |
 //! | What may be quoted, and what is a secret? | `wording` |
+//! | Is the code that protects the resource still there? | `protection` |
 //!
 //! The search adds helper nodes to the session, and may raise questions that nobody answers. The
 //! session must not be used for anything else afterwards.
@@ -25,6 +26,7 @@ mod hints;
 mod names;
 mod obstacles;
 mod outline;
+mod protection;
 mod reasons;
 mod values;
 mod wording;
@@ -37,8 +39,9 @@ use pravo_diag::{SourceMap, Span};
 use self::fields::MissingLevel;
 use self::obstacles::Obstacle;
 use self::outline::{InactiveCode, InactiveOutline};
+pub use self::protection::{ProtectingCode, ProtectionQuery};
 use crate::eval::Evaluator;
-use crate::graph::{Datum, FrameId, ROOT, Run};
+use crate::graph::{Datum, FrameId, ROOT, Run, StructInfo};
 use crate::intern::{Label, Text};
 use crate::program::{ComprehensionId, ExprId, Program, StructId};
 use crate::session::Session;
@@ -143,6 +146,8 @@ pub struct AbsenceSearch<'a> {
     outlines: Map<Node, Rc<InactiveOutline>>,
     /// What inactive code would add at each path below a node that does not exist.
     missing_levels: Map<(Node, Vec<Label>), Rc<MissingLevel>>,
+    /// The written literals of a node, with only one of the iterations of each.
+    distinct_literals: Map<Node, Rc<[StructInfo]>>,
     comparisons_left: usize,
     nesting: usize,
     /// Whether a search has stopped at a limit, after which no other is started.
@@ -186,6 +191,7 @@ impl<'a> AbsenceSearch<'a> {
             iterations: Map::default(),
             outlines: Map::default(),
             missing_levels: Map::default(),
+            distinct_literals: Map::default(),
             comparisons_left: NAME_COMPARISONS,
             nesting: 0,
             is_exhausted: false,

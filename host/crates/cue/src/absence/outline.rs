@@ -37,6 +37,8 @@ pub(super) struct InactiveCode {
     /// Whether another iteration of the same code has reached this node, so that the obstacle can
     /// only explain a computed name further down.
     pub is_also_active: bool,
+    /// Whether a further comprehension or variant lies between the obstacle and this code.
+    pub is_conditional: bool,
 }
 
 impl InactiveCode {
@@ -55,6 +57,7 @@ impl InactiveCode {
             assumptions: 0,
             needed: Vec::new(),
             is_also_active: false,
+            is_conditional: false,
         }
     }
 
@@ -275,8 +278,11 @@ impl AbsenceSearch<'_> {
             _ => Vec::new(),
         };
 
+        let is_choice = matches!(program.code.expr(code.expr), Expr::Disjunction(_));
         for part in parts {
-            self.add_code(to, &code.part(part, code.env), holder)?;
+            let mut part = code.part(part, code.env);
+            part.is_conditional |= is_choice;
+            self.add_code(to, &part, holder)?;
         }
         Ok(())
     }
@@ -437,6 +443,9 @@ impl AbsenceSearch<'_> {
                 .fallback
                 .map(|fallback| code.part(fallback, code.env)),
         );
+        for body in &mut bodies {
+            body.is_conditional = true;
+        }
         Ok(bodies)
     }
 

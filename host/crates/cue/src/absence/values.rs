@@ -42,9 +42,9 @@ pub(super) enum WantedDetail {
 
 /// One of the expressions that are unified in a field.
 #[derive(Clone, Copy)]
-struct FieldPart {
-    expr: ExprId,
-    env: FrameId,
+pub(super) struct FieldPart {
+    pub expr: ExprId,
+    pub env: FrameId,
     role: PartRole,
 }
 
@@ -482,7 +482,7 @@ impl AbsenceSearch<'_> {
 
     /// The user's expressions that are unified in a field, the most telling first. References are
     /// not followed.
-    fn parts_of(&self, field: Node) -> Vec<FieldPart> {
+    pub(super) fn parts_of(&self, field: Node) -> Vec<FieldPart> {
         let graph = &self.eval.graph;
         let code = &self.program.code;
         let conjuncts = graph.node(field).conjuncts.iter().take(MOST_PARTS);

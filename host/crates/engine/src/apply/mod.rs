@@ -425,6 +425,12 @@ fn state_annotations(
     let attributes = KnownAttributes::read(state)?;
     annotations.extend(attributes.updated(&*request.engine.providers, written));
 
+    if let Some(guards) = &request.plan.content.guards
+        && request.plan.records_something()
+    {
+        annotations.push(guards.annotation(state)?);
+    }
+
     if let Some(settings) = &request.plan.content.provider_settings
         && request.plan.records_something()
     {

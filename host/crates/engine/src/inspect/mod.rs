@@ -10,11 +10,13 @@
 //! | Does that value come from attributes that were never applied? | `unapplied` |
 //! | Which objects would a plan leave? | `objects` |
 //! | Does a tag supply nothing but credentials? | `outline` |
+//! | Which losses of a plan are due to a variable? | `avoidable_losses` |
 //! | How do the objects differ from their records? | `drift` |
 //! | Does the new result of a data source change anything? | `data_effects` |
 //! | Which objects of a type exist? | `query` |
 //! | Which configuration describes an object that is imported? | `generate` |
 
+pub(crate) mod avoidable_losses;
 pub(crate) mod context;
 mod data_effects;
 pub(crate) mod drift;

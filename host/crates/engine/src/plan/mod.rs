@@ -36,4 +36,5 @@ pub(crate) use moves::declared::{drop_blocked_moves, moves_in_sequence};
 pub(crate) use resource::block_rules::BlockRules;
 pub(crate) use resource::deletion_settings::configured as configured_deletion_settings;
 pub(crate) use resource::late_reads::parent;
+pub(crate) use run::protection::ask as remaining_protection;
 pub use run::request::PlanRun;

@@ -14,6 +14,7 @@
 //! | Which of its values are hidden? | `marks`, and `later_marks` for its history |
 //! | Was a record changed by a step, or only refreshed? | `ledger` |
 //! | Which Git commit has an apply applied? | `commits` |
+//! | Was it protected when it last had a body? | `guards` |
 //! | Which types become due as time passes? | `renewal` |
 //! | Which attributes has an upgrade of a provider added? | `attributes` |
 //! | How are the outputs of a Terraform project stored? | `outputs`, `untyped` |
@@ -23,6 +24,7 @@ pub(crate) mod attributes;
 pub(crate) mod commits;
 pub(crate) mod fingerprint;
 pub(crate) mod foreign_changes;
+pub(crate) mod guards;
 pub(crate) mod imported;
 pub(crate) mod input_files;
 pub(crate) mod later_marks;

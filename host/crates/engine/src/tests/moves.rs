@@ -182,27 +182,16 @@ async fn what_cannot_move_is_an_error() {
 }
 
 #[tokio::test]
-async fn a_move_without_a_record_is_nothing_but_a_likely_mistake_is_told() {
+async fn a_move_without_a_record_is_refused_only_if_the_same_type_is_destroyed() {
     let mut bench = Bench::new([("a", from("nowhere", false, thing().with("name", "a")))]);
     assert_eq!(bench.applied().await, "+1 ~0 -0 =0");
     bench.script.remove("a");
     bench
         .script
         .set("b", from("A", false, thing().with("name", "a")));
-    let plan = bench.plan().await.unwrap();
-    let warnings: Vec<String> = plan
-        .document
-        .warnings
-        .iter()
-        .map(|warning| format!("{} / {}", warning.summary, warning.help))
-        .collect();
     assert_eq!(
-        warnings,
-        [
-            "b: $from names A, which has no record / a was removed from the specification and has \
-             the same type; did you mean that one?",
-            "b looks like a under a new name / to keep the object, add $from: \"a\" to b"
-        ]
+        bench.planned().await,
+        ["Error: b: $from names A, which has no record, and a would be destroyed"]
     );
 }
 

@@ -4,6 +4,8 @@
 use std::collections::{HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
+use pravo_model::deletion_reasons::{DeletedResource, RemainingProtection};
+use pravo_model::front_end::Conversation;
 use pravo_model::plan::{Action, ResourceChange};
 use pravo_model::provider::Providers;
 use pravo_model::specification::{Body, InstanceId};
@@ -13,10 +15,11 @@ use pravo_model::{Address, Name, Path, Value};
 use crate::front_end::survey::SurveyItem;
 use crate::objects::losses::Loss;
 use crate::objects::names;
-use crate::plan::{configured_deletion_settings, protected_loss};
+use crate::plan::{configured_deletion_settings, protected_loss, remaining_protection};
 use crate::providers::instances::PassedInstances;
 use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
+use crate::records::guards::StoredGuards;
 use crate::records::ledger::Ledger;
 use crate::records::{LoadRecords, Record};
 
@@ -86,6 +89,35 @@ impl Protection {
                 }
             }
         }
+    }
+
+    /// Protects the records that have lost their bodies although their `prevent_destroy` is still in
+    /// the code, as a plan does.
+    pub(super) fn add_records_without_body(
+        &mut self,
+        state: &dyn StateView,
+        specification: &mut dyn Conversation,
+        is_declared: impl Fn(&Address) -> bool,
+    ) -> Result<(), StateError> {
+        let mut records = Vec::new();
+        for address in StoredGuards::read(state)?.guards.protected {
+            if !is_declared(&address)
+                && let Some(record) = state.load(&address)?
+            {
+                records.push(DeletedResource {
+                    address,
+                    type_name: record.type_name,
+                });
+            }
+        }
+
+        let remaining = remaining_protection(specification, &records);
+        for (record, remaining) in records.into_iter().zip(remaining) {
+            if remaining != RemainingProtection::Ended {
+                self.protected.insert(record.address);
+            }
+        }
+        Ok(())
     }
 
     /// Extends the protection of resources to their records at other addresses. The next apply

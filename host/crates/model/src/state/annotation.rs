@@ -18,6 +18,8 @@ pub enum AnnotationKey {
     AppliedVariables,
     /// The servers that have several addresses, by provider instance.
     ConfirmedAddresses,
+    /// The records with `prevent_destroy`, and the entries of `$forget` that have been applied.
+    DeletionGuards,
     /// The logs that the state has moved away from.
     EarlierLogs,
     /// What Terraform's code needs, besides the records, to keep its values.
@@ -84,6 +86,7 @@ impl AnnotationKey {
             Self::AppliedPlans => "applied plans".into(),
             Self::AppliedVariables => "applied variables 1".into(),
             Self::ConfirmedAddresses => "confirmed addresses 1".into(),
+            Self::DeletionGuards => "deletion guards 1".into(),
             Self::EarlierLogs => "earlier logs".into(),
             Self::EvaluationMemory => "evaluation memory 1".into(),
             Self::ExposedSecrets => "exposed provider secrets".into(),
@@ -191,6 +194,7 @@ mod tests {
             (AppliedPlans, "applied plans"),
             (AppliedVariables, "applied variables 1"),
             (ConfirmedAddresses, "confirmed addresses 1"),
+            (DeletionGuards, "deletion guards 1"),
             (EarlierLogs, "earlier logs"),
             (InputFiles, "input files 1"),
             (EvaluationMemory, "evaluation memory 1"),

@@ -84,7 +84,11 @@ pub(super) fn explain(
 }
 
 /// Converts an address to CUE's labels. `root_path` is the import path of the root package.
-fn labels_of(evaluator: &mut RootEvaluator, root_path: &str, address: &Address) -> Vec<Label> {
+pub(super) fn labels_of(
+    evaluator: &mut RootEvaluator,
+    root_path: &str,
+    address: &Address,
+) -> Vec<Label> {
     let session = &mut evaluator.session;
     let label = |segment: Segment| match segment {
         Segment::Field(name) => session.regular_label(&name),
@@ -141,7 +145,7 @@ fn chain_of(findings: Vec<Finding>, sources: &SourceMap) -> ReasonChain {
 
 /// The fields of the files that the loader has read, and then left out because of `@if` or
 /// `@ignore`. They are parsed again, so that a plan without deletions need not keep them.
-fn excluded_fields(sources: &SourceMap, packages: &[Package]) -> Vec<ExcludedField> {
+pub(super) fn excluded_fields(sources: &SourceMap, packages: &[Package]) -> Vec<ExcludedField> {
     let included: Set<FileId> = packages
         .iter()
         .flat_map(|package| package.files.iter())

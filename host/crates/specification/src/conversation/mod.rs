@@ -40,6 +40,7 @@ mod parked;
 mod passed_instances;
 mod presence;
 mod preview;
+mod protected;
 mod questions;
 mod reference_lists;
 mod registry;
@@ -57,7 +58,9 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
-use pravo_model::deletion_reasons::{DeletionQuery, DeletionReasons};
+use pravo_model::deletion_reasons::{
+    DeletedResource, DeletionQuery, DeletionReasons, RemainingProtection,
+};
 use pravo_model::front_end::{
     Batch, Conversation, Event, Inputs, Language, Locator, Needs, Outputs, ProjectOutputs, Purpose,
 };
@@ -398,6 +401,10 @@ impl Conversation for CueConversation {
         let question = pravo_cue::QuestionId(question.0);
         self.questions.answer(&mut self.cx, question, answer);
         self.bodies.wake(question);
+    }
+
+    fn remaining_protection(&mut self, deleted: &[DeletedResource]) -> Vec<RemainingProtection> {
+        protected::find(&mut self.cx, &self.root, deleted)
     }
 
     fn explain_deletions(&mut self, query: &DeletionQuery<'_>) -> DeletionReasons {

@@ -119,6 +119,11 @@ impl TagUsage {
         self.known.contains(tag)
     }
 
+    /// Whether a field has this `@tag`, as opposed to a tag that only `@if` tests.
+    pub fn has_field(&self, tag: &str) -> bool {
+        self.paths.contains_key(tag)
+    }
+
     /// Whether no file mentions a tag.
     #[doc(hidden)]
     pub fn is_empty(&self) -> bool {

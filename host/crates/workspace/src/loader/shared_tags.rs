@@ -45,6 +45,7 @@ impl Loader {
         self.clone().with_parameters(Parameters {
             tags: tags.arguments(),
             tag_files: Vec::new(),
+            merged_tag_files: self.parameters.all_tag_files().cloned().collect(),
             ..self.parameters.clone()
         })
     }

@@ -31,6 +31,8 @@ pub struct Parameters {
     /// Each is `NAME=VALUE` or `NAME`.
     pub tags: Vec<String>,
     pub tag_files: Vec<TagFile>,
+    /// The tag files whose tags have been merged into `tags`.
+    pub(crate) merged_tag_files: Vec<TagFile>,
     pub stage: StageOption,
     /// The policies besides those in `$settings`. Their tags may be given too.
     pub policies: Vec<PathBuf>,
@@ -39,6 +41,8 @@ pub struct Parameters {
     /// For a Terraform project, in the order in which they were given.
     pub variables: Vec<VariableOption>,
     pub(crate) saved_variables: SavedVariables,
+    /// Whether the tags and variables repeat those of a saved plan.
+    pub(crate) is_from_saved_plan: bool,
     /// Whether `@tag(NAME,var=…)` fields are set from the system.
     pub inject_variables: bool,
     pub step_limit: Option<u64>,
@@ -74,6 +78,11 @@ impl Parameters {
         Ok(overlay(tags, self.options().tags))
     }
 
+    /// All tag files that were given, from the lowest precedence to the highest.
+    pub(crate) fn all_tag_files(&self) -> impl Iterator<Item = &TagFile> {
+        self.merged_tag_files.iter().chain(&self.tag_files)
+    }
+
     /// Adds the tags of a saved plan. Tags that are given now take precedence.
     pub fn with_saved_tags(
         &self,
@@ -84,6 +93,7 @@ impl Parameters {
         let tags = overlay(saved_tags.clone(), self.given_tags(environment)?);
         Ok(Self {
             saved_tags,
+            is_from_saved_plan: true,
             tags: tags.arguments(),
             ..self.clone()
         })

@@ -108,6 +108,8 @@ pub(crate) struct ProjectVariables {
     pub(crate) missing: Vec<Arc<Variable>>,
     /// The given values and the defaults, except for ephemeral variables and those that CUE sets.
     pub(crate) values: BTreeMap<Name, Value>,
+    /// The contents of the files that are read without being named.
+    pub(crate) automatic_texts: Vec<Arc<str>>,
 }
 
 impl ProjectVariables {
@@ -157,6 +159,15 @@ pub(crate) fn set(
         origins.iter().copied().zip(&given),
         &variables,
     );
+
+    let automatic_texts = origins
+        .iter()
+        .zip(&given)
+        .filter_map(|given| match given {
+            (VariableOrigin::Automatic, Source::File { text, .. }) => Some(Arc::clone(text)),
+            _ => None,
+        })
+        .collect();
 
     let Variables {
         values,
@@ -208,6 +219,7 @@ pub(crate) fn set(
         unset,
         missing,
         values: effective,
+        automatic_texts,
     })
 }
 

@@ -274,6 +274,31 @@ impl OtherRoots {
         Ok(withdrawn)
     }
 
+    /// These values, together with those that the last apply read and that are no longer published.
+    /// `None` if there are no such values.
+    pub(crate) fn with_withdrawn(&self, own: &dyn StateView) -> Result<Option<Self>, Error> {
+        if self.withdrawn(own)?.is_empty() {
+            return Ok(None);
+        }
+
+        let mut values = self.values.clone();
+        for (root, earlier) in remembered(own)? {
+            if let Some(now) = values.get_mut(&root)
+                && let Some(published) = now.value.as_map()
+            {
+                let mut entries = earlier.into_entries();
+                let published = published.iter();
+                entries.extend(published.map(|(name, value)| (name.to_string(), value.clone())));
+                now.value = Value::object(entries);
+            }
+        }
+        Ok(Some(Self {
+            values,
+            are_planned: self.are_planned,
+            ..Self::default()
+        }))
+    }
+
     /// Whether every value is known.
     pub(crate) fn are_known(&self) -> bool {
         self.values

@@ -7,6 +7,7 @@ pub(crate) mod outputs;
 mod provider_changes;
 mod shell;
 mod suggestions;
+pub(crate) mod variant;
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock};

@@ -162,6 +162,16 @@ impl Generator {
         }
     }
 
+    /// Removes a resource. Some of the protected ones only lose their key, and keep their code.
+    fn remove(&mut self) -> Option<Edit> {
+        let id = self.resource()?;
+        if self.project.resources[&id].prevent_destroy && id % 2 == 0 {
+            Some(Edit::DropKey(id))
+        } else {
+            Some(Edit::Remove(id))
+        }
+    }
+
     fn change_name(&mut self) -> Option<Edit> {
         let id = self.resource()?;
         Some(Edit::Set(

@@ -14,7 +14,7 @@ use crate::provider::schema::Profile;
 /// The kinds of edits, with their weights.
 pub(super) const EDITS: [(u32, Proposal); 12] = [
     (6, Generator::add_of_any_type),
-    (5, |this| Some(Edit::Remove(this.resource()?))),
+    (5, Generator::remove),
     (1, |this| Some(Edit::Forget(this.resource()?))),
     (4, Generator::hand_over),
     (1, Generator::change_name),

@@ -14,7 +14,7 @@ use crate::provider::schema::Profile;
 /// The kinds of edits, with their weights.
 const EDITS: [(u32, Proposal); 16] = [
     (4, Generator::add),
-    (3, |this| Some(Edit::Remove(this.resource()?))),
+    (3, Generator::remove),
     (4, Generator::rename),
     (2, Generator::change_name),
     (4, |this| this.set(|this| Setting::Size(this.rng.i64(0..3)))),

@@ -6,7 +6,7 @@ use std::cell::LazyCell;
 use pravo_diag::{Diagnostic, codes};
 use pravo_model::front_end::Locator;
 use pravo_model::specification::Kind;
-use pravo_model::state::{StateView, Status, TransactionId};
+use pravo_model::state::{StateError, StateView, Status, TransactionId};
 use pravo_model::{Address, Prefixes};
 
 use crate::plan::data::mode::PlanMode;
@@ -14,6 +14,7 @@ use crate::plan::data::scope::names_nothing;
 use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::resource::decide::PlanRules;
+use crate::records::guards::DeletionGuards;
 use crate::records::ledger::Ledger;
 use crate::run::options::Departures;
 
@@ -99,12 +100,10 @@ pub(crate) fn check_relocated(graph: &PlanGraph, rules: PlanRules<'_>) -> Vec<Di
         .collect()
 }
 
-/// Checks the entries of `$forget`. It is an error if the resource is still in the specification,
-/// since it would be created again. An entry that has never had a record gets a warning if another
-/// record is about to be deleted, since it may be misspelled.
+/// An error for each entry of `$forget` whose resource is still in the specification, since it would
+/// be created again.
 pub(crate) fn check_forgotten(draft: &DraftPlan<'_>, departures: &Departures) -> Vec<Diagnostic> {
-    let mut findings = Vec::new();
-    let left = || draft.prior.unclaimed.keys();
+    let mut errors = Vec::new();
     let declared = departures.forgotten().group(
         draft
             .graph
@@ -112,9 +111,6 @@ pub(crate) fn check_forgotten(draft: &DraftPlan<'_>, departures: &Departures) ->
             .filter(|(_, node)| node.is_declared)
             .map(|(_, node)| (&node.address, node)),
     );
-    let recorded = departures.forgotten().matched(left());
-    let doomed = LazyCell::new(|| left().filter(|address| !departures.forgets(address)).min());
-    let applied = LazyCell::new(|| forgotten_earlier(draft.prior.view));
 
     for (named, span) in &departures.forget {
         if let Some(node) = declared.of(named).first() {
@@ -125,38 +121,71 @@ pub(crate) fn check_forgotten(draft: &DraftPlan<'_>, departures: &Departures) ->
                     node.address
                 ),
             );
-            findings.push(
+            errors.push(
                 error
                     .at_known(*span)
                     .with_help("remove the resource from the specification; its object is kept"),
             );
-        } else if !recorded.has(named)
-            && let Some(doomed) = *doomed
-            && !applied.iter().any(|address| named.contains(address))
-        {
-            let warning = Diagnostic::warning(
-                "plan.forget",
-                format!(
-                    "$forget names {named}, which has no record, but not {doomed}, which was \
-                     removed from the specification"
-                ),
-            );
-            findings.push(
-                warning
-                    .at_known(*span)
-                    .with_help("correct the address, or remove it if it has been applied"),
-            );
         }
     }
-    findings
+    errors
 }
 
-/// The addresses that earlier applies have forgotten. If the history cannot be read, there is only
-/// a warning too many.
-fn forgotten_earlier(state: &dyn StateView) -> Vec<Address> {
-    let transactions = state.transactions().unwrap_or_default().into_iter();
-    let ledgers = transactions.filter_map(|one| Ledger::read(state, TransactionId(one.id)).ok()?);
-    ledgers.flat_map(|ledger| ledger.forgotten).collect()
+/// An error for each new entry of `$forget` that has no record, if the plan deletes a resource that
+/// the entry may have been meant for.
+pub(crate) fn unmatched_forgets(
+    draft: &DraftPlan<'_>,
+    departures: &Departures,
+    guards: &DeletionGuards,
+) -> Result<Vec<Diagnostic>, StateError> {
+    let mut errors = Vec::new();
+    if departures.forget.is_empty() {
+        return Ok(errors);
+    }
+    let nodes = || draft.graph.iter().map(|(_, node)| node);
+    let removed = nodes().filter(|node| node.is_removed());
+    let Some(removed) = removed.map(|node| &node.address).min() else {
+        return Ok(errors);
+    };
+
+    let with_record = nodes().filter(|node| node.head.is_some());
+    let recorded = departures
+        .forgotten()
+        .matched(with_record.map(|node| &node.address));
+    let unmatched: Vec<_> = departures
+        .forget
+        .iter()
+        .filter(|(named, _)| !recorded.has(named) && !guards.settled_forgets.contains(named))
+        .collect();
+    if unmatched.is_empty() {
+        return Ok(errors);
+    }
+
+    let applied = forgotten_earlier(draft.prior.view)?;
+    for (named, span) in unmatched {
+        if applied.iter().any(|address| named.contains(address)) {
+            continue;
+        }
+        let summary =
+            format!("$forget names {named}, which has no record, and {removed} would be destroyed");
+        let help = format!(
+            "correct the address, or remove it from $forget\n\
+             if another stage needs the entry, first run pravo destroy --target '{removed}'"
+        );
+        let error = Diagnostic::error("plan.forget", summary);
+        errors.push(error.at_known(*span).with_help(help));
+    }
+    Ok(errors)
+}
+
+/// The addresses that earlier applies have forgotten, as far as the history goes back.
+fn forgotten_earlier(state: &dyn StateView) -> Result<Vec<Address>, StateError> {
+    let mut forgotten = Vec::new();
+    for transaction in state.transactions()? {
+        let ledger = Ledger::read(state, TransactionId(transaction.id))?;
+        forgotten.extend(ledger.into_iter().flat_map(|ledger| ledger.forgotten));
+    }
+    Ok(forgotten)
 }
 
 /// The error for a group or an alias where one resource is expected.

@@ -33,6 +33,7 @@ use crate::records::addresses::AddressChanges;
 use crate::records::commits::GitCommit;
 use crate::records::fingerprint::digest;
 use crate::records::foreign_changes::ForeignChanges;
+use crate::records::guards::GuardChanges;
 use crate::records::input_files::FileLists;
 use crate::records::outputs::StoredOutputs;
 use crate::records::renewal::RenewingTypes;
@@ -250,6 +251,7 @@ impl Plan {
             && content.heads.is_empty()
             && content.addresses.is_empty()
             && content.checked_changes.is_empty()
+            && content.guards.as_ref().is_none_or(GuardChanges::is_empty)
             && !content.never_read.is_due
             && content.instances.is_empty())
     }
@@ -355,6 +357,16 @@ impl Plan {
         !self.content.input_files.is_empty()
     }
 
+    /// How its variables were given, without any secret values. The engine only carries this.
+    pub fn given_variables(&self) -> Option<&str> {
+        self.content.given_variables.as_deref()
+    }
+
+    /// See [`Plan::given_variables`].
+    pub fn set_given_variables(&mut self, variables: Option<String>) {
+        self.content.given_variables = variables;
+    }
+
     /// The inputs that it was made from.
     pub fn inputs(&self) -> &[Input] {
         &self.content.inputs
@@ -449,6 +461,12 @@ pub(crate) struct Content {
     /// `None` in the plan files of earlier versions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) footprint: Option<Footprint>,
+    /// `None` if the state has the same guards, and in the plan files of earlier versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) guards: Option<GuardChanges>,
+    /// See [`Plan::given_variables`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) given_variables: Option<String>,
     /// The names of the inputs whose values are credentials.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) login_inputs: BTreeSet<String>,

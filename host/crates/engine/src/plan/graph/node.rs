@@ -401,6 +401,11 @@ impl Node {
             .map_or(Action::NoOp, |visited| visited.action)
     }
 
+    /// Whether it is a resource without a body, whose object the plan deletes.
+    pub(crate) fn is_removed(&self) -> bool {
+        !self.is_declared && self.kind == Kind::Resource && self.action() == Action::Delete
+    }
+
     /// Whether it changes.
     pub(crate) fn has_action(&self) -> bool {
         self.action() != Action::NoOp

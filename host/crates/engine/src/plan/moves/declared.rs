@@ -3,8 +3,7 @@
 //! The old address must no longer be in the specification, so a record never takes the place of
 //! another. Only `implied` does that.
 
-use std::cell::OnceCell;
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::front_end::Language;
@@ -13,10 +12,10 @@ use pravo_model::{Address, Prefixes, Segment};
 
 use super::positions::positions;
 use crate::bodies::Body;
+use crate::plan::graph::dependencies::PlanGraph;
 use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{Node, NodeId};
 use crate::plan::graph::prior::PriorState;
-use crate::records::LoadRecords;
 use crate::records::fingerprint::Fingerprints;
 
 /// What the `$from` fields of a specification have done so far.
@@ -25,10 +24,25 @@ pub(crate) struct DeclaredMoves {
     pub(crate) groups: Vec<Group>,
     /// Records that move, from the old address to the new.
     pub(crate) records: HashMap<Address, Address>,
-    /// Resources with a `$from` that have a record at neither address.
-    without_record: Vec<(NodeId, Address, Span)>,
+    /// The resources and groups with a `$from` that have a record at neither address.
+    without_record: Vec<UnmatchedMove>,
+    /// For each `$from` in the code, how many of its resources or groups are at their new address
+    /// already.
+    settled: HashMap<Span, usize>,
     /// The previous addresses of resources, none of which may have a body.
     vacated: Vec<(NodeId, Move)>,
+}
+
+/// A `$from` that has found no record.
+struct UnmatchedMove {
+    /// The resource or the group that has the `$from`.
+    owner: Address,
+    from: Address,
+    span: Span,
+    /// The resource itself, or the members of the group.
+    members: Vec<NodeId>,
+    /// Advice on another spelling that would find a record.
+    spelling: Option<String>,
 }
 
 impl DeclaredMoves {
@@ -110,14 +124,25 @@ impl DeclaredMoves {
                     &help,
                 );
             }
-            (Some(own), None) => node.head = Some(own),
+            (Some(own), None) => {
+                node.head = Some(own);
+                if !*group {
+                    *self.settled.entry(*span).or_default() += 1;
+                }
+            }
             (None, Some(old)) => {
                 node.head = Some(old);
                 node.previous = Some(from.clone());
                 self.records.insert(from.clone(), address.clone());
             }
             (None, None) if *group => {}
-            (None, None) => self.without_record.push((id, from.clone(), *span)),
+            (None, None) => self.without_record.push(UnmatchedMove {
+                owner: address.clone(),
+                from: from.clone(),
+                span: *span,
+                members: vec![id],
+                spelling: None,
+            }),
         }
         Ok(())
     }
@@ -189,9 +214,8 @@ impl DeclaredMoves {
         )
     }
 
-    /// Runs once every body is known. Rejects groups whose old address is still in use, and warns
-    /// about moves that find no record even though one of the same type was removed from the
-    /// specification.
+    /// Runs once every body is known. Rejects groups whose old address is still in use, and notes
+    /// the moves that find no record for [`Self::unmatched`].
     pub(crate) fn check(&mut self, draft: &mut DraftPlan<'_>) {
         let is_declared = |address| {
             draft
@@ -209,7 +233,6 @@ impl DeclaredMoves {
             );
         }
 
-        let orphans = OrphansByType::default();
         let groups = std::mem::take(&mut self.groups);
         let prefixes = Prefixes::from_iter(
             groups
@@ -219,7 +242,7 @@ impl DeclaredMoves {
         let members = prefixes.group(draft.graph.iter().map(|(id, node)| (&node.address, id)));
         let records = prefixes.matched(draft.prior.unclaimed.keys().chain(self.records.keys()));
         for group in groups {
-            check_group_name(draft, &group, members.of(&group.address), &orphans);
+            self.note_group(&draft.graph, &group, members.of(&group.address));
             let mut old = members
                 .of(&group.from.from)
                 .iter()
@@ -235,23 +258,107 @@ impl DeclaredMoves {
             }
         }
 
-        for (id, from, span) in std::mem::take(&mut self.without_record) {
-            if let Some(candidate) = orphans.of_same_type(draft, id) {
-                let address = &draft.graph.node(id).address;
-                let text = format!("{address}: $from names {from}, which has no record");
-                let help = suggest_spelling(draft, address, &from, id).unwrap_or_else(|| {
-                    format!(
-                        "{candidate} was removed from the specification and has the same type; did \
-                         you mean that one?"
-                    )
-                });
-                draft.report.warnings.push(
-                    Diagnostic::warning("move.absent", text)
-                        .at(span, "")
-                        .with_help(help),
-                );
+        // The records that are left over are about to become nodes, so they are compared now.
+        if !draft.prior.unclaimed.is_empty() {
+            for unmatched in &mut self.without_record {
+                unmatched.spelling = unmatched
+                    .members
+                    .iter()
+                    .find_map(|id| suggest_spelling(draft, &unmatched.owner, &unmatched.from, *id));
             }
         }
+    }
+
+    /// Notes whether the `$from` of a group has been applied, or finds no records.
+    fn note_group(&mut self, graph: &PlanGraph, group: &Group, members: &[NodeId]) {
+        let nodes = || members.iter().map(|id| graph.node(*id));
+        if nodes().all(|node| node.head.is_none()) {
+            self.without_record.push(UnmatchedMove {
+                owner: group.address.clone(),
+                from: group.from.from.clone(),
+                span: group.from.span,
+                members: members.to_vec(),
+                spelling: None,
+            });
+        } else if nodes().all(|node| node.previous.is_none()) {
+            *self.settled.entry(group.from.span).or_default() += 1;
+        }
+    }
+
+    /// An error for each `$from` that finds no record, if the plan deletes a resource of the same
+    /// type, which the `$from` may have been meant for. Call this once all moves are settled.
+    pub(crate) fn unmatched(&self, graph: &PlanGraph) -> Vec<Diagnostic> {
+        let mut errors = Vec::new();
+        if self.without_record.is_empty() {
+            return errors;
+        }
+
+        let mut removed_by_type: HashMap<&str, &Address> = HashMap::new();
+        let mut bodies_by_span: HashMap<Span, usize> = HashMap::new();
+        for (_, node) in graph.iter() {
+            if let Some(span) = node.span {
+                *bodies_by_span.entry(span).or_default() += 1;
+            }
+            if let Some(visited) = node.visited().filter(|_| node.is_removed()) {
+                let first = removed_by_type.entry(&visited.subject.type_name);
+                first.or_insert(&node.address);
+            }
+        }
+        let mut unmatched_by_span: HashMap<Span, usize> = HashMap::new();
+        for unmatched in &self.without_record {
+            *unmatched_by_span.entry(unmatched.span).or_default() += 1;
+        }
+
+        // A loop or a definition gives its `$from` to each new resource too. That is no slip if all
+        // resources from the same code have that `$from`, and the others have moved long ago.
+        let is_outdated = |unmatched: &UnmatchedMove, node: &Node| {
+            let bodies = node.span.and_then(|span| bodies_by_span.get(&span));
+            let settled = self.settled.get(&unmatched.span);
+            let new = unmatched_by_span.get(&unmatched.span);
+            matches!((bodies, settled, new), (Some(bodies), Some(settled), Some(new)) if settled + new >= *bodies)
+        };
+        for unmatched in &self.without_record {
+            let mut nodes = unmatched.members.iter().map(|id| graph.node(*id));
+            let suspect = nodes.find_map(|node| {
+                let removed = removed_by_type.get(&*node.visited()?.subject.type_name)?;
+                Some((node, *removed))
+            });
+            if let Some((node, removed)) = suspect
+                && !is_outdated(unmatched, node)
+            {
+                errors.push(unmatched.error(node, removed));
+            }
+        }
+        errors
+    }
+}
+
+impl UnmatchedMove {
+    /// The error if the record at `removed`, which the plan deletes, may belong to `member`.
+    fn error(&self, member: &Node, removed: &Address) -> Diagnostic {
+        let Self { owner, from, .. } = self;
+        let lacking = if member.address == *owner {
+            "no record"
+        } else {
+            "no records below it"
+        };
+        let summary = format!(
+            "{owner}: $from names {from}, which has {lacking}, and {removed} would be destroyed"
+        );
+
+        let correction = self.spelling.clone().unwrap_or_else(|| {
+            format!(
+                "{removed} has the same type as {}; to keep its object, correct $from",
+                member.address
+            )
+        });
+        let help = format!(
+            "{correction}\n\
+             to destroy it, remove $from, or first run pravo destroy --target '{removed}'"
+        );
+        Diagnostic::error("move.absent", summary)
+            .at(self.span, "")
+            .with_help(help)
     }
 }
 
@@ -361,42 +468,6 @@ pub(crate) fn move_with_instance(
     }
 }
 
-/// Warns about a group whose `$from` matches no records, if there is a record that it might mean.
-fn check_group_name(
-    draft: &mut DraftPlan<'_>,
-    group: &Group,
-    members: &[NodeId],
-    orphans: &OrphansByType,
-) {
-    let address = &group.address;
-    let from = &group.from.from;
-    if draft.prior.unclaimed.is_empty()
-        || members
-            .iter()
-            .any(|id| draft.graph.node(*id).head.is_some())
-    {
-        return;
-    }
-    if let Some((id, candidate)) = members
-        .iter()
-        .find_map(|&id| Some((id, orphans.of_same_type(draft, id)?)))
-    {
-        let text = format!("{address}: $from names {from}, which has no records below it");
-        let help = suggest_spelling(draft, address, from, id).unwrap_or_else(|| {
-            format!(
-                "{candidate} was removed from the specification and has the same type as {}; did \
-                 you mean its group?",
-                draft.graph.node(id).address
-            )
-        });
-        draft.report.warnings.push(
-            Diagnostic::warning("move.absent", text)
-                .at(group.from.span, "")
-                .with_help(help),
-        );
-    }
-}
-
 /// Advice for a `$from` on `owner` that would find a record for the resource `id` if it were
 /// read like the addresses in Terraform's `moved` blocks, which are relative and have `module.`
 /// before the name of a module.
@@ -426,30 +497,6 @@ fn suggest_spelling(
         let relative = format!("./{from}");
         format!("this address starts at the root; to move {sibling}, write $from: {relative:?}")
     })
-}
-
-/// The first record of each type that was removed from the specification. Records are decoded once,
-/// and only if a move is suspect.
-#[derive(Default)]
-struct OrphansByType(OnceCell<HashMap<String, Address>>);
-
-impl OrphansByType {
-    /// The first removed record that has the type of the node `id`. `None` if there is none, or if
-    /// the node was not visited.
-    fn of_same_type(&self, draft: &DraftPlan<'_>, id: NodeId) -> Option<&Address> {
-        let type_name = &draft.graph.node(id).visited()?.subject.type_name;
-        let first_by_type = self.0.get_or_init(|| {
-            let addresses: BTreeSet<_> = draft.prior.unclaimed.keys().collect();
-            let records = addresses
-                .into_iter()
-                .rev()
-                .filter_map(|address| draft.prior.view.load(address).ok().flatten());
-            records
-                .map(|record| (record.type_name, record.address))
-                .collect()
-        });
-        first_by_type.get(&**type_name)
-    }
 }
 
 /// How messages refer to what has asked for a move.

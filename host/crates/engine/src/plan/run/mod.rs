@@ -15,6 +15,7 @@
 //! | What does `--also-at` do? | `also_at`, `confirmed_addresses` |
 //! | What if an option names the copy of a provider instance? | `copies` |
 //! | How do the decided nodes become a plan? | `finish` |
+//! | Is a resource without a body still protected? | `protection` |
 //! | What is shown? | `document`, `warnings`, `extra_reads`, `deletion_reasons` |
 
 mod accounts;
@@ -33,6 +34,7 @@ mod login_changes;
 mod outdated_records;
 mod passes;
 mod planner;
+pub(super) mod protection;
 pub(super) mod request;
 mod samples;
 mod skipped;

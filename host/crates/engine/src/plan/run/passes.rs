@@ -26,12 +26,14 @@ use pravo_model::specification::Output;
 
 use super::finish::Finished;
 use super::planner::{AbortedPass, Planner};
+use super::protection::{self, RemovedResources};
 use super::request::PlanRun;
 use super::surveyed::resolve_aliases;
 use super::{also_at, change, copies, deletion_reasons, destroy, finish, login_changes};
 use crate::diagnostics::locate;
 use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::conversation::{overlap, read_output};
+use crate::plan::checks::options::unmatched_forgets;
 use crate::plan::data::mode::PlanMode;
 use crate::plan::data::plan::Plan;
 use crate::plan::data::publication::{PUBLISH, Publication};
@@ -43,6 +45,7 @@ use crate::plan::resource::dispatch::invocations::PlannedInvocation;
 use crate::plan::resource::reads::RequiredReads;
 use crate::providers::instances::{PassedInstances, logins, stored};
 use crate::providers::services::RunServices;
+use crate::records::guards::StoredGuards;
 use crate::run::failure::Failure;
 
 /// What one pass leaves to the next.
@@ -253,6 +256,23 @@ fn complete(
         .then(|| values_to_publish(specification.as_mut(), &secrets))
         .transpose()?;
 
+    // Only now is it settled which records move, and so which ones are really deleted.
+    let stored = StoredGuards::read(request.state)?;
+    if mode.is_first_round() && !options.departures.is_undo {
+        let mut slips = planner.moves.unmatched(&planner.draft.graph);
+        slips.extend(unmatched_forgets(
+            &planner.draft,
+            &options.departures,
+            &stored.guards,
+        )?);
+        if !slips.is_empty() {
+            return Err(Failure::new(slips, specification.sources().clone()));
+        }
+    }
+    let removed = RemovedResources::of(&planner, &stored.guards);
+    planner.draft.content.guards =
+        stored.changes_to(protection::guards_after(&planner, &stored.guards));
+
     // Only now has the evaluation read all its files.
     let inputs = specification.inputs().hashes();
     let finished = finish::finish(planner, invocations)
@@ -298,8 +318,14 @@ fn complete(
     plan.outputs_after = planned_outputs.and_then(|outputs| outputs.after.take());
 
     plan.sources = specification.sources().clone();
+    let forbidden = removed.forbidden(specification.as_mut());
     plan.content.deletion_reasons =
         deletion_reasons::explain(&plan, specification.as_mut(), &[&secrets, &credentials]);
+    if !forbidden.is_empty() {
+        let errors = protection::refusals(forbidden, plan.deletion_reasons());
+        return Err(Failure::new(errors, plan.sources));
+    }
+
     plan.logins = secrets.logins;
     tracing::debug!(
         target: "pravo_engine::plan",

@@ -338,7 +338,7 @@ fn variables_annotation(
     let view = workspace.view()?;
     match plan.provenance() {
         Some(provenance) if operation == Operation::Apply && !plan.is_destroy() => {
-            SetVariables::of(root, &provenance.tags).annotation(root, &*view)
+            SetVariables::of(root, &provenance.tags).annotation(root, plan, &*view)
         }
         _ => Ok(AnnotationKey::AppliedVariables.update(&*view, None)?),
     }

@@ -4,7 +4,8 @@ use async_trait::async_trait;
 use pravo_engine::Plan;
 
 use super::PlanOrigin;
-use crate::{CheckedPlan, Workspace};
+use crate::run::plan::lost_inputs;
+use crate::{CheckedPlan, Error, Workspace};
 
 /// The reason why an apply needs another plan after the first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,6 +56,12 @@ impl FollowUpReview<'_> {
         .await
     }
 
+    /// A deletion may have had to wait for this round, so the first plan has not shown it.
+    async fn check_inputs(&self, plan: &Plan) -> Result<(), Error> {
+        let view = self.workspace.view()?;
+        Box::pin(lost_inputs::check(self.workspace, &*view, plan)).await
+    }
+
     /// Shows a follow-up plan and asks for approval. A saved plan must be applied exactly as it is,
     /// so its follow-ups are never approved.
     async fn ask(&self, reason: FollowUp, plan: &CheckedPlan) -> bool {
@@ -78,6 +85,14 @@ impl pravo_engine::Reviewer for FollowUpReview<'_> {
                 .warn(&refusal.diagnostics, &refusal.sources);
             return false;
         }
+        if let PlanOrigin::Planned(_) = self.origin
+            && let Err(refusal) = self.check_inputs(plan).await
+        {
+            let reporter = &self.workspace.loader.reporter;
+            reporter.warn(&refusal.diagnostics, &refusal.sources);
+            return false;
+        }
+
         // The engine has already checked this plan against the policies.
         self.ask(
             FollowUp::Round(round),

@@ -1,6 +1,8 @@
 //! Planning: everything that is checked before and after the engine computes a plan.
 
 pub(crate) mod advice;
+mod given_variables;
+pub(crate) mod lost_inputs;
 mod omissions;
 mod peer;
 pub(crate) mod provenance;
@@ -20,6 +22,7 @@ use pravo_model::state::{IntentAction, StateView, Status, TransactionId};
 use pravo_modules::terraform::require_current;
 use pravo_terraform::mount::INCOMPATIBLE;
 
+use self::given_variables::GivenVariables;
 use super::saved::codec;
 use crate::root::policies::Policies;
 use crate::root::{protected, published};
@@ -217,6 +220,7 @@ impl Workspace {
         plan.document.warnings.retain(&mut is_wanted);
         self.spell_moved_blocks(&mut plan.document.warnings, &*view)?;
         unmounted::check(self.root(), &*view, &plan.document)?;
+        omissions::check_deletions(self, &plan.document)?;
         let unchecked = self.state_check().check_predecessor(&*view, &plan)?;
         plan.document.warnings.extend(unchecked);
         if let Some(syncer) = Syncer::active(&self.store) {
@@ -235,6 +239,8 @@ impl Workspace {
                 .warnings
                 .extend(roots::defaults_in_use(self, &*view).await?);
         }
+
+        Box::pin(lost_inputs::check(self, &*view, &plan)).await?;
 
         // The remaining findings are only warnings.
         plan.document
@@ -267,6 +273,8 @@ impl Workspace {
         }
         plan.set_login_inputs(provenance::login_inputs(self, &plan));
         plan.set_provenance(provenance::of(self, &*view, &plan)?);
+        let given = GivenVariables::of(self, &*view, &plan)?;
+        plan.set_given_variables(serde_json::to_string(&given).ok());
         let refusals = self.refusals(plan.document.warnings.iter().chain(&plan.blocked));
         plan.document.warnings.extend(refusals);
         Ok(CheckedPlan::new(plan, policies, Some(&*view)))

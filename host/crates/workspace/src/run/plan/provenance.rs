@@ -109,7 +109,7 @@ pub(crate) fn login_inputs(workspace: &Workspace, plan: &Plan) -> BTreeSet<Strin
 
 /// Whether a string appears in the URL of a state but not in the store's `place`, which omits the
 /// credentials.
-fn is_state_credential(workspace: &Workspace, text: &str) -> bool {
+pub(super) fn is_state_credential(workspace: &Workspace, text: &str) -> bool {
     let settings = workspace.settings();
     let mut states = settings.roots.values().chain([&settings.state]);
     states.any(|state| matches!(&state.location, Location::Postgres { url: Some(url), .. } if url.contains(text)))

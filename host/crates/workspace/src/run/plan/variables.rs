@@ -1,18 +1,19 @@
 //! Compares the variables of a plan with those of the last apply.
 //!
-//! The state keeps only the values that the plan has printed. Of all other variables, which may be
-//! secrets, it keeps the name alone, and no change of theirs is reported.
+//! Only the values that the plan has printed are compared. Of a variable that may be a secret, the
+//! state keeps the name alone, and no change of it is reported.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pravo_engine::VariableChange;
+use pravo_engine::{Plan, VariableChange};
 use pravo_model::state::{Annotation, AnnotationKey, StateView};
 use pravo_specification::Root;
 use pravo_specification::load::Stages;
 use serde::{Deserialize, Serialize};
 
-use crate::Error;
+use super::given_variables::{GivenVariable, GivenVariables, VariableKind, name_of_file};
 use crate::parameters::workspaces;
+use crate::{Error, Workspace};
 
 /// The variables that were set for a run.
 #[derive(Default, Serialize, Deserialize)]
@@ -20,6 +21,9 @@ pub(crate) struct SetVariables {
     values: BTreeMap<String, String>,
     /// The names of the variables whose values the plan does not print.
     withheld: BTreeSet<String>,
+    /// `None` if an earlier release has made the plan.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    given: Option<GivenVariables>,
 }
 
 impl SetVariables {
@@ -27,12 +31,8 @@ impl SetVariables {
     pub(crate) fn of(root: &Root, printed: &[String]) -> Self {
         let mut variables = Self::default();
         let tags = root.tags();
-        for ((tag, value), argument) in tags.values.iter().zip(tags.arguments()) {
-            let (name, value) = match (value, root.tag_usage().abbreviated_by(tag)) {
-                (Some(value), _) => (tag.as_str(), value.as_str()),
-                (None, Some(name)) => (name, tag.as_str()),
-                (None, None) => (tag.as_str(), "true"),
-            };
+        for (tag, argument) in tags.values.iter().zip(tags.arguments()) {
+            let (name, value) = name_and_value(root, tag);
             if selects_state(root, name) {
                 continue;
             }
@@ -45,17 +45,59 @@ impl SetVariables {
         variables
     }
 
-    /// The annotation that stores these variables, unless the state has it already. A root without
-    /// any variables in its code stores nothing.
+    /// The variables that the last apply was given.
+    pub(super) fn given_to_last_apply(
+        workspace: &Workspace,
+        state: &dyn StateView,
+    ) -> Result<GivenVariables, Error> {
+        let stored: Option<Self> = AnnotationKey::AppliedVariables.read_json(state)?;
+        let stored = stored.unwrap_or_default();
+        if let Some(given) = stored.given {
+            return Ok(given);
+        }
+
+        // Earlier releases did not store the source of a tag, so any file may have lost it in an edit.
+        let file = workspace.loader.parameters.all_tag_files().next();
+        let file = file.map(|file| name_of_file(workspace, file.path()));
+        let tag = |name: &String, argument| GivenVariable {
+            name: name.clone(),
+            kind: VariableKind::Tag,
+            value: argument,
+            file: file.clone(),
+        };
+
+        let mut given = GivenVariables::default();
+        for (name, value) in &stored.values {
+            let is_bare = value == "true" && !workspace.root().tag_usage().has_field(name);
+            let argument = if is_bare {
+                name.clone()
+            } else {
+                format!("{name}={value}")
+            };
+            given.variables.push(tag(name, Some(argument)));
+        }
+        let withheld = stored.withheld.iter();
+        given.variables.extend(withheld.map(|name| tag(name, None)));
+        Ok(given)
+    }
+
+    /// The annotation that stores these variables and how `plan` was given them, unless the state has
+    /// it already. A root without any tags in its code, and without variables, stores nothing.
     pub(crate) fn annotation(
-        &self,
+        mut self,
         root: &Root,
+        plan: &Plan,
         state: &dyn StateView,
     ) -> Result<Option<Annotation>, Error> {
-        let bytes = if root.tag_usage().is_empty() {
+        let given = plan.given_variables().map(serde_json::from_str).transpose();
+        self.given = given
+            .map_err(|_| Error::message("plan.file", "the variables of the plan cannot be read"))?;
+
+        let has_none = self.given.as_ref().is_none_or(GivenVariables::is_empty);
+        let bytes = if root.tag_usage().is_empty() && has_none {
             None
         } else {
-            serde_json::to_vec(self).ok()
+            serde_json::to_vec(&self).ok()
         };
         Ok(AnnotationKey::AppliedVariables.update(state, bytes)?)
     }
@@ -114,8 +156,20 @@ impl SetVariables {
     }
 }
 
+/// The variable that a tag sets, and its value. A tag without a value is a shorthand or a boolean.
+pub(super) fn name_and_value<'t>(
+    root: &'t Root,
+    (tag, value): &'t (String, Option<String>),
+) -> (&'t str, &'t str) {
+    match (value, root.tag_usage().abbreviated_by(tag)) {
+        (Some(value), _) => (tag.as_str(), value.as_str()),
+        (None, Some(name)) => (name, tag.as_str()),
+        (None, None) => (tag.as_str(), "true"),
+    }
+}
+
 /// Whether a tag only names the stage or the workspace, which is the same in every run on a state.
-fn selects_state(root: &Root, tag: &str) -> bool {
+pub(super) fn selects_state(root: &Root, tag: &str) -> bool {
     root.stage()
         .is_some_and(|stage| tag == Stages::TAG || tag == stage)
         || (root.project().is_some() && tag == workspaces::TAG)
@@ -129,6 +183,12 @@ mod tests {
     fn format_1_is_read_and_written() {
         let fixture =
             include_str!("../../../../../../tests/fixtures/applied-variables-1.json").trim_end();
+        let stored: SetVariables = serde_json::from_str(fixture).unwrap();
+        assert_eq!(serde_json::to_string(&stored).unwrap(), fixture);
+
+        let fixture =
+            include_str!("../../../../../../tests/fixtures/applied-variables-1-given.json")
+                .trim_end();
         let stored: SetVariables = serde_json::from_str(fixture).unwrap();
         assert_eq!(serde_json::to_string(&stored).unwrap(), fixture);
 

@@ -5,19 +5,18 @@
 //! provider, and nothing else. To find that out, the specification is evaluated with both values.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
 use pravo_engine::{Difference, Known, Outline, PUBLISH, Plan, Wanted};
 use pravo_model::settings::StateSettings;
-use pravo_specification::load::{TagDefaults, Tags};
+use pravo_specification::load::Tags;
 
 use super::codec;
 use crate::parameters::saved::SavedVariables;
 use crate::parameters::tags;
 use crate::parameters::workspaces::WorkspaceSelection;
-use crate::root::{protected, settings};
-use crate::{Error, LoadedRoot, Loader, Parameters, Workspace};
+use crate::workspace::variant::VariantInputs;
+use crate::{Error, LoadedRoot, Loader, Workspace};
 
 impl Loader {
     /// Opens the root with the tags of a saved plan. The loader's own tags may differ from those
@@ -310,7 +309,6 @@ impl CredentialCheck<'_> {
     /// variables get their saved values.
     fn load(&self, tags: &Tags, marked: &[Parameter]) -> Result<LoadedRoot, Error> {
         let loader = &self.workspace.loader;
-        let providers = self.workspace.loaded.providers.clone();
         let marked_tags: Vec<_> = marked.iter().filter_map(Parameter::tag).cloned().collect();
         let marked_variables: Vec<_> = marked
             .iter()
@@ -320,44 +318,13 @@ impl CredentialCheck<'_> {
         let unmarked = self.changed.iter().filter(|one| !marked.contains(one));
         let restored: Vec<_> = unmarked.filter_map(Parameter::variable).collect();
 
-        let mut options = loader.parameters.variables.clone();
-        if !restored.is_empty() {
-            options.push(loader.parameters.saved_variables.restoring(&restored));
-        }
-        let loader = loader.clone().with_parameters(Parameters {
-            variables: options,
-            tags: tags.arguments(),
-            tag_files: Vec::new(),
-            ..loader.parameters.clone()
-        });
-        let planned = self.workspace.root();
-        let loader = if planned.project().is_some() {
-            loader.in_workspace(Some(planned.workspace()))?
-        } else {
-            loader
-        };
-
-        let mut root = loader.parse_with(|reader| {
-            reader
-                .sharing_tags()
-                .with_defaults(TagDefaults::default())
-                .with_ephemeral_tags(&marked_tags)
-        })?;
-        let variables = loader.set_variables(&mut root, &marked_variables)?;
-        let root_settings = settings::in_workspace(
-            root.root_settings(&|package| providers.schema(package))?,
-            &root,
-        );
-        self.workspace.roots.fill_in(&mut root)?;
-        root.evaluate_like(self.workspace.root());
-        protected::hide_from_modules(&loader, &mut root, &root_settings);
-
-        Ok(LoadedRoot {
-            root: Arc::new(root),
-            providers,
-            root_settings,
-            variables,
-            is_clean_up: false,
+        let saved = &loader.parameters.saved_variables;
+        self.workspace.load_variant(VariantInputs {
+            tags,
+            overriding: (!restored.is_empty()).then(|| saved.restoring(&restored)),
+            ephemeral_tags: &marked_tags,
+            ephemeral_variables: &marked_variables,
+            roots: &self.workspace.roots,
         })
     }
 
