@@ -3,9 +3,10 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use pravo_diag::Diagnostic;
 use pravo_model::state::{Record, Status};
-use pravo_workspace::CheckedPlan;
 use pravo_workspace::records::Schemas;
+use pravo_workspace::{CheckedPlan, Error, PlanParts};
 
 use super::planning::{self, Detail};
 use crate::context::CommandContext;
@@ -47,6 +48,29 @@ pub struct Show {
     pub show_sensitive: bool,
 }
 
+impl Show {
+    /// Calls `read` for the parts of a saved plan that are to be shown.
+    pub(super) fn read_plan<T>(
+        &self,
+        read: impl Fn(PlanParts) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        if !self.show_sensitive {
+            return read(PlanParts::Public);
+        }
+        read(PlanParts::All).map_err(|mut error| {
+            // If the rest of the plan can be read, the seal is the cause.
+            if read(PlanParts::Public).is_ok() {
+                let summary = "the plan's sensitive values are sealed, and cannot be opened here";
+                let help = "run this in the plan's root, with access to its state; only \
+                            --show-sensitive needs the state";
+                let sealed = Diagnostic::error("plan.state", summary).with_help(help);
+                error.diagnostics.insert(0, sealed);
+            }
+            error
+        })
+    }
+}
+
 pub(super) fn run(context: &CommandContext, arguments: &Show) -> Outcome {
     match &arguments.file {
         Some(file) => show_plan(context, arguments, file),
@@ -56,7 +80,8 @@ pub(super) fn run(context: &CommandContext, arguments: &Show) -> Outcome {
 
 fn show_plan(context: &CommandContext, arguments: &Show, file: &std::path::Path) -> Outcome {
     let loader = context.loader(&arguments.evaluation);
-    let plan = CheckedPlan::without_policies(loader.read_plan(file)?);
+    let plan = arguments.read_plan(|parts| loader.read_plan_parts(file, parts))?;
+    let plan = CheckedPlan::without_policies(plan);
     // The plan can be shown without its code.
     if let Some(addresses) = context.terminal.wording.addresses
         && let Some(tree) = loader.parse().ok().as_ref().and_then(|root| root.project())

@@ -111,43 +111,57 @@ fn from_a_tag() {
     let project = cluster.project(&format!(
         "_name: string @tag(name)\n_password: string @tag(password)\na: {secret}"
     ));
-    for summary in ["1 added", "0 added"] {
-        run(
-            &project,
-            "plan --out saved -t name=tagged -t password=hunter-tag",
-            0,
-            &["the variable password may be part of a secret"],
-        );
-        assert_hidden(&saved(&project));
-        run(
-            &project,
-            "apply saved",
-            1,
-            &["does not include the variable password"],
-        );
-        run(
-            &project,
-            "apply saved -t password=other",
-            1,
-            &["the variable password has another value"],
-        );
-        run(
-            &project,
-            "apply saved -t password=hunter-tag",
-            0,
-            &[summary],
-        );
-    }
+    // A first plan is not sealed, so it leaves the variable out.
+    let plan = "plan --out saved -t name=tagged -t password=hunter-tag";
+    run(
+        &project,
+        plan,
+        0,
+        &["the variable password may be part of a secret"],
+    );
+    assert_hidden(&saved(&project));
+    run(
+        &project,
+        "apply saved",
+        1,
+        &["does not include the variable password"],
+    );
+    let with_other = "apply saved -t password=other";
+    run(
+        &project,
+        with_other,
+        1,
+        &["the variable password has another value"],
+    );
+    run(
+        &project,
+        "apply saved -t password=hunter-tag",
+        0,
+        &["1 added"],
+    );
+
+    run(&project, plan, 0, &[]);
+    assert_hidden(&saved(&project));
+    run(
+        &project,
+        with_other,
+        1,
+        &["the variable password has another value"],
+    );
+    run(&project, "apply saved", 0, &["0 added"]);
+
+    // Without a state, the following plans are not sealed either.
+    let project = cluster.project(&format!("a: {}", object("Secret", "unsealed", "")));
     let unknown = object(
         "Secret",
-        "tagged",
+        "unsealed",
         r#"manifest: stringData: url: "db://app:\(_password)@\(b.object.metadata.uid)""#,
     );
     declare(
         &project,
         &format!(
             "_password: string @tag(password)\na: {unknown}, b: {}",
-            object("ConfigMap", "tagged", "")
+            object("ConfigMap", "unsealed", "")
         ),
     );
     run(
@@ -169,7 +183,7 @@ fn from_a_tag() {
             "a: {}",
             object(
                 "Secret",
-                "tagged",
+                "unsealed",
                 "manifest: stringData: password: _password"
             )
         ),

@@ -4,3 +4,5 @@ mod declared;
 mod marks;
 mod matrix;
 mod planted;
+mod purged;
+mod sealed;

@@ -276,7 +276,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
     ),
     (
         "It writes Terraform's state when pravo's changes, which is refused.",
-        &[("crates/workspace/src/tfstate/backend/local.rs", 5)],
+        &[("crates/workspace/src/tfstate/backend/local.rs", 6)],
     ),
     (
         "It runs provisioners, and `workspace/src/workspace/shell.rs` has no runner for a pull request.",

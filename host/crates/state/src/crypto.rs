@@ -4,6 +4,7 @@
 
 mod keyring;
 mod keys;
+mod plan_key;
 
 use chacha20poly1305::aead::{Aead as _, Payload};
 use chacha20poly1305::{KeyInit as _, XChaCha20Poly1305};
@@ -12,6 +13,7 @@ use zeroize::Zeroizing;
 
 pub(crate) use keyring::Keyring;
 pub use keys::Keys;
+pub use plan_key::PlanKey;
 
 use crate::error::state_error;
 

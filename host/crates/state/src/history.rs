@@ -6,6 +6,7 @@
 //! older releases reject, because they would conclude from a missing version that the object did
 //! not exist.
 
+mod attributes;
 mod purge;
 mod rewind;
 mod salvage;
@@ -16,6 +17,8 @@ use std::collections::BTreeSet;
 use pravo_model::state::{AnnotationKey, TransactionId};
 use redb::{ReadableTable, WriteTransaction};
 
+pub(crate) use self::attributes::{AddressTimeline, purge_attributes};
+pub use self::attributes::{RecordHistory, SecretAttributes, take_attribute};
 pub(crate) use self::purge::{Purged, purge};
 pub(crate) use self::rewind::rewind;
 pub(crate) use self::salvage::{is_lost, salvage};

@@ -30,7 +30,7 @@
 //! | Which login opens a bucket, and when is it renewed? | `remote::aws::login`, and `google`, `azure` and `login` in `pravo-net` |
 //! | Which proxies, authorities and redirects apply? | `login` and `verifier` in `pravo-net` |
 //! | What happens while the store is unavailable? | `log::writing` |
-//! | How are states and plan files encrypted? | `crypto`, `log::rekey` |
+//! | How are states and plan files encrypted or sealed? | `crypto`, `log::rekey` |
 //! | What happens to results that the store did not accept? | `log::unrecorded`, `state::recover` |
 //! | How does a writer notice that its state went back in time? | `log::session`, `watched` |
 //! | What can be read from a damaged log? | `log::rescue` |
@@ -106,8 +106,8 @@ mod view;
 mod watched;
 mod writer;
 
-pub use crypto::Keys;
-pub use history::Secret;
+pub use crypto::{Keys, PlanKey};
+pub use history::{RecordHistory, Secret, SecretAttributes, take_attribute};
 pub use holder::Holder;
 pub use log::Gap;
 pub use log::lease::LockStatus;

@@ -1,9 +1,10 @@
 //! A consistent, read-only snapshot of a state, which stays valid for as long as it is used.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
+use pravo_model::imported::ImportedObject;
 use pravo_model::state::{
     Head, HistoryEntry, InstanceRecord, Intent, Origin, Record, StateError, StateView,
     TransactionId, TransactionRecord,
@@ -17,7 +18,7 @@ use crate::calls::CallNotes;
 use crate::commit::Commit;
 use crate::encode::{self, DecodeContext};
 use crate::error::StorageFailure;
-use crate::history;
+use crate::history::{self, AddressTimeline, RecordHistory};
 use crate::image::{ImageExtent, TableImage};
 use crate::junctions::JunctionCache;
 use crate::lock;
@@ -297,6 +298,43 @@ impl View {
         entry
             .and_then(|entry| entry.record(address.clone(), body))
             .map_err(StorageFailure::broken("the history", address.as_str()))
+    }
+
+    /// See [`State::record_histories`](crate::State::record_histories).
+    pub(crate) fn record_histories(
+        &self,
+        addresses: &[Address],
+    ) -> Result<BTreeMap<Address, RecordHistory>, StateError> {
+        self.with_history(|view| {
+            let mut kept = Vec::new();
+            if let Some(annotations) = optional(view.transaction.open_table(ANNOTATIONS))? {
+                for row in annotations.iter()? {
+                    let (name, value) = row?;
+                    kept.extend(ImportedObject::from_annotation(name.value(), value.value()));
+                }
+            }
+
+            let entries = view.transaction.open_table(HISTORY)?;
+            let moves = optional(view.transaction.open_table(MOVES))?;
+            let mut histories = BTreeMap::new();
+            for address in addresses {
+                let mut versions = Vec::new();
+                for row in entries.range((address.as_str(), 0)..=(address.as_str(), u64::MAX))? {
+                    versions.extend(view.read_entry(address, row?.1.value())?);
+                }
+                versions.retain(|record| !history::is_lost(record));
+
+                let timeline = AddressTimeline::read(moves.as_ref(), address)?;
+                let own = kept.iter().filter(|kept| timeline.owns(kept));
+                let history = RecordHistory {
+                    versions,
+                    kept_objects: own.map(|kept| kept.object.clone()).collect(),
+                    former_addresses: timeline.former_addresses(),
+                };
+                histories.insert(address.clone(), history);
+            }
+            Ok(histories)
+        })
     }
 
     fn read_records(&self) -> Result<Vec<Record>, StorageFailure> {

@@ -108,5 +108,6 @@ pub use self::run::apply::{
     AutoApprove, FollowUp, LockedWorkspace, PendingApply, Reviewer, require_complete,
 };
 pub use self::run::plan::{CheckedPlan, PlanOptions};
+pub use self::run::saved::PlanParts;
 pub use self::trust::Trust;
 pub use self::workspace::Workspace;

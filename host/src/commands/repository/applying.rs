@@ -9,7 +9,7 @@ use pravo_diag::{Diagnostic, SourceMap};
 use pravo_workspace::repository::{
     ApplyObserver, PlanKeeping, Repository, RepositoryPlan, RootResult, Unreviewed,
 };
-use pravo_workspace::{Applied, CheckedPlan, Error, FollowUp, Loader, Observer};
+use pravo_workspace::{Applied, CheckedPlan, Error, FollowUp, Loader, Observer, PlanParts};
 use serde_json::json;
 
 use super::console::{SharedTerminal, locked};
@@ -164,7 +164,7 @@ impl RepositoryApply<'_> {
             .iter()
             .filter(|root| root.summary.destroy > 0 && root.held_back_for.is_empty())
         {
-            if let Some(destructive) = plan.plan_of(root, base)? {
+            if let Some(destructive) = plan.plan_of(root, base, PlanParts::Public)? {
                 plans.insert(root.name.as_str(), destructive);
             }
         }

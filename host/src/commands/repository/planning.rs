@@ -91,7 +91,7 @@ pub(super) fn show_saved(
     let review = ReviewPrinter::new(terminal, format, arguments.json);
     let mut sections = Vec::new();
     for root in &saved.roots {
-        let Some(plan) = saved.plan_of(root, &base)? else {
+        let Some(plan) = arguments.read_plan(|parts| saved.plan_of(root, &base, parts))? else {
             continue;
         };
         if arguments.markdown {

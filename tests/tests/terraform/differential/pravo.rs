@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use pravo_tests::support::sandbox::Ran;
+use pravo_tests::support::sandbox::{Ran, environment};
+use pravo_workspace::{Loader, Trust};
 use serde_json::Value;
 
 use super::directory::{Applied, Dependencies, Directory, Plan, UNKNOWN, block, key, list, string};
@@ -86,7 +87,11 @@ impl Pravo {
 
     /// The order of its latest plan.
     pub fn order(&self) -> Order {
-        Order::of_plan_file(&std::fs::read(self.directory.sandbox.path().join("plan")).unwrap())
+        // The steps are in the sealed part of the file.
+        let root = self.directory.sandbox.path();
+        let loader = Loader::new(root, Trust::Reviewed, environment().into_iter().collect());
+        let plan = loader.unwrap().read_plan(&root.join("plan")).unwrap();
+        Order::of_plan_file(&plan.encode().unwrap())
     }
 
     pub fn applied(&mut self, step: usize) -> Applied {

@@ -109,6 +109,14 @@ fn a_role_that_may_not_create_tables_is_told_what_it_needs() {
     }
     set_owner().unwrap();
     keep_copy().unwrap();
+
+    lock.replace_copy(".copy".to_owned(), "edited".to_owned())
+        .unwrap();
+    assert_eq!(
+        lock.copies(".co").unwrap(),
+        [(".copy".to_owned(), "edited".to_owned())]
+    );
+    assert_eq!(lock.copies(".other").unwrap(), []);
 }
 
 #[test]

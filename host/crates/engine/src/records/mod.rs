@@ -38,6 +38,7 @@ pub(crate) mod seen;
 pub(crate) mod settings;
 mod stored;
 pub(crate) mod untyped;
+pub(crate) mod write_only;
 
 pub(crate) use self::marks::{marks_after_read, recorded_marks};
 pub(crate) use self::record::{

@@ -70,6 +70,8 @@ pub enum AnnotationKey {
     TerraformSync,
     /// How far the transfer of records with this ID has come.
     Transfer(String),
+    /// The write-only attributes that the resources have set in the last whole apply.
+    WriteOnlyAttributes,
 }
 
 const ACTIVITY: &str = "activity 1 of transaction ";
@@ -116,6 +118,7 @@ impl AnnotationKey {
             Self::TerraformState => "terraform state 1".into(),
             Self::TerraformSync => "terraform sync 1".into(),
             Self::Transfer(id) => format!("transfer {id}"),
+            Self::WriteOnlyAttributes => "write-only attributes 1".into(),
         }
     }
 
@@ -216,6 +219,7 @@ mod tests {
             (TerraformImport, "terraform import 1"),
             (TerraformState, "terraform state 1"),
             (Transfer("12".into()), "transfer 12"),
+            (WriteOnlyAttributes, "write-only attributes 1"),
         ] {
             assert_eq!(key.name(), name);
             assert_eq!(AnnotationKey::in_history(name), None);

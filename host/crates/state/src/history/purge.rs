@@ -199,8 +199,7 @@ impl Purged {
     }
 
     /// Redacts the objects in every version of every record. A secret in an address or a name
-    /// cannot be redacted, and is an obstacle. A redacted version is stored with its own body, so
-    /// the current record is never touched.
+    /// cannot be redacted, and is an obstacle.
     fn redact_history(
         &mut self,
         tables: &mut Tables<'_>,
@@ -215,21 +214,12 @@ impl Purged {
             self.obstacle_if(secret.is_in(&text), in_an_address);
             let address = encode::decode_address(&text)
                 .map_err(StorageFailure::broken("the history", text.as_str()))?;
-            for (transaction, record) in tables.history_of(&address)? {
-                let Some(mut record) = record else { continue };
-                self.obstacle_if(is_in_names(&record, secret), in_an_address);
-                if record.objects().any(|object| is_in_object(object, secret)) {
-                    record
-                        .object
-                        .iter_mut()
-                        .chain(record.deposed.iter_mut().map(|old| &mut old.object))
-                        .for_each(|object| redact(object, secret));
-                    tables.history.insert(
-                        (text.as_str(), transaction),
-                        encode::self_contained_entry_bytes(Some(&record)).as_slice(),
-                    )?;
-                    self.redacted.insert(address.clone());
-                }
+            for (_, record) in tables.history_of(&address)? {
+                let is_in_a_name = record.is_some_and(|record| is_in_names(&record, secret));
+                self.obstacle_if(is_in_a_name, in_an_address);
+            }
+            if redact_versions(tables, &address, |object| redact_if_found(object, secret))? {
+                self.redacted.insert(address);
             }
         }
         Ok(())
@@ -240,25 +230,73 @@ impl Purged {
         write: &WriteTransaction,
         secret: &Secret,
     ) -> Result<(), StorageFailure> {
-        let mut annotations = write.open_table(ANNOTATIONS)?;
-        let mut redacted = Vec::new();
-        for row in annotations.iter()? {
-            let (name, value) = row?;
-            if let Some(imported) = ImportedObject::from_annotation(name.value(), value.value())
-                && is_in_object(&imported.object, secret)
-            {
-                redacted.push((name.value().to_owned(), imported));
+        redact_kept_objects(write, |kept| {
+            let is_redacted = redact_if_found(&mut kept.object, secret);
+            if is_redacted {
+                self.redacted.insert(kept.address.clone());
             }
-        }
-
-        for (name, mut imported) in redacted {
-            redact(&mut imported.object, secret);
-            let (_, bytes) = imported.to_annotation();
-            annotations.insert(name.as_str(), bytes.unwrap_or_default().as_slice())?;
-            self.redacted.insert(imported.address);
-        }
-        Ok(())
+            is_redacted
+        })
     }
+}
+
+/// Passes the objects in every version of a record to `redact`, which says whether it has changed
+/// one. Returns whether it has changed any. A redacted version is stored with its own body, so the
+/// current record is never touched.
+pub(super) fn redact_versions(
+    tables: &mut Tables<'_>,
+    address: &Address,
+    redact: impl Fn(&mut Object) -> bool,
+) -> Result<bool, StorageFailure> {
+    let mut is_any_redacted = false;
+    for (transaction, record) in tables.history_of(address)? {
+        let Some(mut record) = record else { continue };
+        let deposed = record.deposed.iter_mut().map(|old| &mut old.object);
+        let mut is_redacted = false;
+        for object in record.object.iter_mut().chain(deposed) {
+            is_redacted |= redact(object);
+        }
+        if is_redacted {
+            tables.history.insert(
+                (address.as_str(), transaction),
+                encode::self_contained_entry_bytes(Some(&record)).as_slice(),
+            )?;
+            is_any_redacted = true;
+        }
+    }
+    Ok(is_any_redacted)
+}
+
+/// Passes the objects that applies have kept for an undo to `redact`, and stores those that it has
+/// changed.
+pub(super) fn redact_kept_objects(
+    write: &WriteTransaction,
+    mut redact: impl FnMut(&mut ImportedObject) -> bool,
+) -> Result<(), StorageFailure> {
+    let mut annotations = write.open_table(ANNOTATIONS)?;
+    let mut redacted = Vec::new();
+    for row in annotations.iter()? {
+        let (name, value) = row?;
+        if let Some(mut kept) = ImportedObject::from_annotation(name.value(), value.value())
+            && redact(&mut kept)
+        {
+            redacted.push((name.value().to_owned(), kept));
+        }
+    }
+
+    for (name, kept) in redacted {
+        let (_, bytes) = kept.to_annotation();
+        annotations.insert(name.as_str(), bytes.unwrap_or_default().as_slice())?;
+    }
+    Ok(())
+}
+
+fn redact_if_found(object: &mut Object, secret: &Secret) -> bool {
+    let is_found = is_in_object(object, secret);
+    if is_found {
+        redact(object, secret);
+    }
+    is_found
 }
 
 fn is_in_names(record: &Record, secret: &Secret) -> bool {
@@ -279,7 +317,7 @@ fn is_in_names(record: &Record, secret: &Secret) -> bool {
         .any(|name| secret.is_in(name))
 }
 
-fn is_in_object(object: &Object, secret: &Secret) -> bool {
+pub(super) fn is_in_object(object: &Object, secret: &Secret) -> bool {
     let mut steps = object.sensitive.iter().flat_map(Path::steps);
     secret.is_in(&object.attributes)
         || secret.is_in(&object.private)
@@ -294,7 +332,7 @@ fn is_in_step(step: &PathStep, secret: &Secret) -> bool {
     }
 }
 
-fn redact(object: &mut Object, secret: &Secret) {
+pub(super) fn redact(object: &mut Object, secret: &Secret) {
     object.attributes = without_strings(&object.attributes, secret);
 
     // If the secret is still there, it is in a number or spans several values, so all attributes

@@ -1,15 +1,17 @@
 //! Pruning. The tables are edited in memory, and then replace everything in the store.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use pravo_model::Address;
-use pravo_model::state::{Origin, StateError, StateView as _, Timestamp, TransactionRecord};
+use pravo_model::state::{
+    Annotation, Origin, StateError, StateView as _, Timestamp, TransactionRecord,
+};
 
 use super::exclusive::ExclusiveLock;
 use super::{Backend, State, Storage, refused};
 use crate::commit::Commit;
-use crate::history::{self, Purged, Secret};
+use crate::history::{self, Purged, RecordHistory, Secret, SecretAttributes};
 use crate::image::TableImage;
 use crate::junctions::JunctionCache;
 use crate::view::View;
@@ -29,6 +31,10 @@ pub struct Prune {
     pub older_than: Option<Duration>,
     /// A secret to remove from the remaining history.
     pub secret: Option<Secret>,
+    /// Attributes to remove from the remaining history of single records.
+    pub attributes: SecretAttributes,
+    /// Annotations to store in the prune's own transaction.
+    pub annotations: Vec<Annotation>,
     /// Annotations that describe data outside the tables, such as replaced provider configurations.
     /// A prune discards that data, so it removes them too.
     pub outdated_annotations: Vec<String>,
@@ -98,6 +104,18 @@ impl State {
         Ok(pruned)
     }
 
+    /// What the state has kept of the records at `addresses`, from which a caller can choose the
+    /// [attributes](Prune::attributes) to purge.
+    ///
+    /// # Errors
+    /// Fails if the history cannot be read.
+    pub fn record_histories(
+        &self,
+        addresses: &[Address],
+    ) -> Result<BTreeMap<Address, RecordHistory>, StateError> {
+        self.usable_view()?.record_histories(addresses)
+    }
+
     /// The last transaction to drop, or 0 for none.
     fn cutoff(&self, view: &View, request: &Prune) -> Result<u64, StateError> {
         let last = self.last_transaction(view)?;
@@ -140,7 +158,8 @@ impl State {
             .filter(|run| run.id <= until)
             .count();
         let is_unfinished = matches!(&self.backend, Backend::Log(log) if log.is_pruning());
-        if dropped == 0 && request.secret.is_none() && !is_unfinished {
+        let purges = request.secret.is_some() || !request.attributes.is_empty();
+        if dropped == 0 && !purges && !is_unfinished {
             return Ok((None, Pruned::default()));
         }
 
@@ -157,6 +176,7 @@ impl State {
             .outdated_annotations
             .iter()
             .map(|name| (name.clone(), None))
+            .chain(request.annotations.iter().cloned())
             .collect();
         let commit = Commit {
             transaction,
@@ -168,10 +188,14 @@ impl State {
         let edited = view.image()?.edited(|tables| {
             commit.apply(tables, &mut JunctionCache::default())?;
             let start = history::drop_until(tables, until)?;
-            let purged = match &request.secret {
+            let mut purged = match &request.secret {
                 Some(secret) => history::purge(tables, secret)?,
                 None => Purged::default(),
             };
+            if !request.attributes.is_empty() {
+                let redacted = history::purge_attributes(tables, &request.attributes)?;
+                purged.redacted.extend(redacted);
+            }
             Ok((start, purged))
         });
         let (image, (start, purged)) =

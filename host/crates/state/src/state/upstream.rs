@@ -13,6 +13,7 @@ use redb::Database;
 
 use super::{Backend, State};
 use crate::commit::Commit;
+use crate::crypto::PlanKey;
 use crate::open::ReadHandle;
 use crate::system::locked;
 use crate::view::{View, ViewSource};
@@ -51,6 +52,8 @@ pub(super) struct Follower {
     upstream: Arc<dyn Upstream>,
     /// Set once the state is known to have its key.
     has_key: OnceLock<()>,
+    /// Set if the state is new, and its key comes from the upstream.
+    has_derived_key: OnceLock<()>,
     last: Mutex<Option<Applied>>,
 }
 
@@ -69,6 +72,7 @@ impl State {
         let follower = Follower {
             upstream,
             has_key: OnceLock::new(),
+            has_derived_key: OnceLock::new(),
             last: Mutex::default(),
         };
         Self {
@@ -81,6 +85,23 @@ impl State {
     #[doc(hidden)]
     pub fn upstream(&self) -> Option<Arc<dyn Upstream>> {
         Some(self.follower.as_ref()?.upstream.clone())
+    }
+
+    /// The key that seals this state's saved plans. `None` if another run could not get the same
+    /// key, because the state has never been written and no upstream provides one.
+    ///
+    /// # Errors
+    /// If the store cannot be read.
+    pub fn plan_key(&self) -> Result<Option<PlanKey>, StateError> {
+        let (view, is_derived) = match &self.follower {
+            Some(follower) => (
+                follower.stored_view(self)?,
+                follower.has_derived_key.get().is_some(),
+            ),
+            None => (self.usable_view()?, false),
+        };
+        let is_shared = is_derived || view.last_transaction()?.is_some();
+        Ok(is_shared.then(|| PlanKey::of_state(&view.key())))
     }
 
     /// The same state as its store has it, without an upstream.
@@ -145,6 +166,7 @@ impl Follower {
             Backend::Log(log) => log.choose_key(key),
             Backend::Memory(_) => {}
         }
+        self.has_derived_key.get_or_init(|| ());
         state.usable_view()
     }
 }

@@ -21,7 +21,7 @@ use super::links::OutputSource;
 use super::schedule::{TurnOutcome, wait_for};
 use super::{ApplyObserver, Repository, RepositoryPlan, RootReview, RootStatus};
 use crate::run::plan::provenance;
-use crate::{CheckedPlan, Error, FollowUp, Operation, Reviewer, Workspace};
+use crate::{CheckedPlan, Error, FollowUp, Operation, PlanParts, Reviewer, Workspace};
 
 /// Why a plan during the apply is not covered by the review.
 #[derive(Clone, Debug)]
@@ -251,7 +251,7 @@ impl RootApply<'_> {
         let name = &self.review.name;
         let loader = self.repository.loader_of(self.index)?;
         let loader = self.observer.connect(name, loader);
-        let mut reviewed = self.plan.decode(self.review, &loader)?;
+        let mut reviewed = self.plan.decode(self.review, &loader, PlanParts::All)?;
         let workspace = match &mut reviewed {
             Some(saved) if self.is_saved() => loader.open_for_plan(saved).await?,
             _ => loader.open_with(self.plan.is_destroy)?,

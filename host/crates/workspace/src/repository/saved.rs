@@ -1,12 +1,13 @@
 //! The file in which `plan --out` saves the plans of several roots.
 //!
 //! The first line names the format, and the second is a [`Header`] in JSON. The plans of the roots
-//! follow, each as an ordinary plan file that is encrypted with the keys of its own root.
+//! follow, each as an ordinary plan file that is sealed or encrypted for its own root.
 
 use std::path::{Path, PathBuf};
 
 use pravo_diag::Diagnostic;
-use pravo_engine::{Plan, Refresh};
+use pravo_engine::{Plan, Refresh, SealedPlanFile};
+use pravo_state::Keys;
 use serde::{Deserialize, Serialize};
 
 use super::schedule::in_parallel;
@@ -14,7 +15,7 @@ use super::selection::share_of;
 use super::{Repository, RepositoryPlan, RepositoryRoot, RepositoryTask, RootReview};
 use crate::loader::gitignore::RulePlacement;
 use crate::run::saved::{EncodedPlan, start_of_file, write_plan_file};
-use crate::{Error, Loader, PlanOptions};
+use crate::{Error, Loader, PlanOptions, PlanParts};
 
 /// The first line of the file. It starts like the plan file of a single root, so that `--out` may
 /// overwrite either kind of file with the other.
@@ -142,15 +143,23 @@ impl RepositoryPlan {
     /// The plan that was kept for one of the roots, if any. `base` is the command's own loader.
     ///
     /// # Errors
-    /// If the plan is damaged, or is encrypted and the keys of its root are not available.
-    pub fn plan_of(&self, review: &RootReview, base: &Loader) -> Result<Option<Plan>, Error> {
-        match &review.plan {
-            // A plan in plain text can be shown without its code.
-            Some(plan) if !Plan::is_file(&plan.bytes) => {
-                let loader = base.for_root_at(Path::new(&review.name))?;
-                self.decode(review, &share_of(&loader)?.loader)
-            }
-            _ => self.decode(review, base),
+    /// If the plan is damaged, or `parts` needs a key that is not available.
+    pub fn plan_of(
+        &self,
+        review: &RootReview,
+        base: &Loader,
+        parts: PlanParts,
+    ) -> Result<Option<Plan>, Error> {
+        let needs_key = |plan: &EncodedPlan| {
+            Keys::is_encrypted(&plan.bytes)
+                || parts == PlanParts::All && SealedPlanFile::is_file(&plan.bytes)
+        };
+        // Any other plan can be shown without its code.
+        if review.plan.as_ref().is_some_and(needs_key) {
+            let loader = base.for_root_at(Path::new(&review.name))?;
+            self.decode(review, &share_of(&loader)?.loader, parts)
+        } else {
+            self.decode(review, base, parts)
         }
     }
 
@@ -159,10 +168,11 @@ impl RepositoryPlan {
         &self,
         review: &RootReview,
         loader: &Loader,
+        parts: PlanParts,
     ) -> Result<Option<Plan>, Error> {
         let file = self.file.as_deref().unwrap_or(Path::new(&review.name));
         let plan = review.plan.as_ref();
-        plan.map(|plan| loader.decode_plan(plan.bytes.clone(), file))
+        plan.map(|plan| loader.decode_plan(plan.bytes.clone(), file, parts))
             .transpose()
     }
 }
@@ -180,7 +190,7 @@ impl Repository {
         let roots = in_parallel(&plan.roots, parallelism, |review| {
             let loader = base.for_root_at(Path::new(&review.name))?;
             let loader = share_of(&loader)?.loader;
-            let Some(saved) = plan.decode(review, &loader)? else {
+            let Some(saved) = plan.decode(review, &loader, PlanParts::All)? else {
                 return Ok(None);
             };
             let loader = loader.with_parameters_of(&saved)?;

@@ -19,6 +19,7 @@
 //! | How do changes get across? | `pull`, `push`, `dependencies` |
 //! | Which objects have to be read after a run of Terraform? | `effects` |
 //! | What happens under the locks? | `session`, `writer` |
+//! | How does a purged secret leave the copies of Terraform's state? | `copies` |
 //! | Which plans are refused? | `check` |
 //!
 //! A reader's pull is a *provisional* transaction. The next run that locks stores the same one,
@@ -29,6 +30,7 @@ mod adoption;
 mod base;
 mod check;
 mod contents;
+mod copies;
 mod dependencies;
 mod effects;
 mod pull;

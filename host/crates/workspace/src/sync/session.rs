@@ -10,6 +10,7 @@ use pravo_registry::ContentHash;
 use pravo_state::{Operator as _, Pending, State};
 
 use super::base::{self, SyncBase};
+use super::copies::COPY_SUFFIX;
 use super::pull::Pulled;
 use super::push::{self, push};
 use super::snapshot::TfstateSnapshot;
@@ -383,7 +384,7 @@ impl SyncSession {
         };
         // After a restore, one serial can stand for several states.
         let suffix = format!(
-            ".pravo-serial-{}-{:.8}",
+            "{COPY_SUFFIX}{}-{:.8}",
             origin.serial,
             ContentHash::of(text.as_bytes()).hex()
         );

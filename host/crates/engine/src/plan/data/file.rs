@@ -1,4 +1,4 @@
-//! Plan files: a version, a hash, then the plan.
+//! Plan files: a version, a hash, then the plan. A [sealed](super::sealed) file contains two of them.
 
 use std::collections::HashMap;
 
@@ -33,6 +33,24 @@ pub enum PlanFileError {
     /// It starts like a plan file, but its contents are damaged.
     #[error("the plan file is damaged ({0})")]
     Damaged(String),
+}
+
+/// A file with the first line `magic`, the hash of `contents`, and those contents.
+pub(super) fn with_checksum(magic: &[u8], contents: &[u8]) -> Vec<u8> {
+    [magic, blake3::hash(contents).as_bytes(), contents].concat()
+}
+
+/// Verifies and removes the hash at the start of `bytes`, which follow the first line of a file.
+pub(super) fn checked_contents(bytes: &[u8]) -> Result<&[u8], PlanFileError> {
+    let (hash, contents) = bytes
+        .split_first_chunk()
+        .ok_or_else(|| PlanFileError::Damaged("it is truncated".to_owned()))?;
+    if blake3::hash(contents) != *hash {
+        return Err(PlanFileError::Damaged(
+            "its checksum does not match".to_owned(),
+        ));
+    }
+    Ok(contents)
 }
 
 /// The contents of a plan file, after its first line and its hash.
@@ -340,7 +358,7 @@ impl Plan {
 
         let content = rmp_serde::to_vec_named(&file)
             .map_err(|error| PlanFileError::Damaged(error.to_string()))?;
-        Ok([MAGIC, blake3::hash(&content).as_bytes(), &content].concat())
+        Ok(with_checksum(MAGIC, &content))
     }
 
     /// Whether bytes start like a plan file of any version.
@@ -348,7 +366,7 @@ impl Plan {
         bytes.starts_with(ANY_MAGIC)
     }
 
-    /// Reads a plan file.
+    /// Reads a plan file that is not sealed.
     ///
     /// # Errors
     /// If it is not a plan file of this version, or is damaged.
@@ -357,16 +375,7 @@ impl Plan {
             .strip_prefix(MAGIC)
             .or_else(|| bytes.strip_prefix(MAGIC_1))
             .ok_or(PlanFileError::Foreign)?;
-        let (hash, content) = bytes
-            .split_first_chunk()
-            .ok_or_else(|| PlanFileError::Damaged("it is truncated".to_owned()))?;
-        if blake3::hash(content) != *hash {
-            return Err(PlanFileError::Damaged(
-                "its checksum does not match".to_owned(),
-            ));
-        }
-
-        let mut file: File = rmp_serde::from_slice(content)
+        let mut file: File = rmp_serde::from_slice(checked_contents(bytes)?)
             .map_err(|error| PlanFileError::Damaged(error.to_string()))?;
         let steps = file.content.steps.len();
         let fits = |index: &usize| *index < steps;

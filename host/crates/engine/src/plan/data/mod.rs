@@ -11,6 +11,7 @@
 //! | Which state may a saved plan be applied to? | `provenance`, `basis` |
 //! | Does a plan stay within an earlier one that was reviewed? | `review` |
 //! | Which secrets stay out of a plan file? | `withheld` |
+//! | What does a sealed plan file show without its state? | `sealed` |
 //! | Which rules of a policy may wait for the apply? | `policies` |
 //! | How do published values and a Terraform project's outputs change? | `publication`, `outputs` |
 //! | What if another run has changed those too? | `merge` |
@@ -30,5 +31,6 @@ pub(super) mod reads;
 pub(super) mod remaining;
 mod review;
 pub(super) mod scope;
+pub(super) mod sealed;
 pub(super) mod stored_value;
 pub(super) mod withheld;

@@ -14,6 +14,7 @@ use super::merge::{Ancestor, merged_type};
 use super::mode::PlanMode;
 use super::plan::Content;
 use super::publication::{PublishAction, PublishedChange};
+use super::sealed::public_changes;
 use super::withheld::mask;
 use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::conversation::project_outputs;
@@ -242,6 +243,14 @@ impl PlannedOutputs {
     /// Whether [`Self::merged`] can do its job.
     pub(crate) fn can_merge(&self) -> bool {
         self.ancestor.is_some()
+    }
+
+    /// What a reviewer may see, for the public part of a sealed plan.
+    pub(super) fn public_part(&self) -> Self {
+        Self {
+            changes: public_changes(&self.changes),
+            ..Self::default()
+        }
     }
 
     /// Leaves out the sensitive values, which a plan file does not need.

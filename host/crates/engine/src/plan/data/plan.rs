@@ -38,6 +38,7 @@ use crate::records::input_files::FileLists;
 use crate::records::outputs::StoredOutputs;
 use crate::records::renewal::RenewingTypes;
 use crate::records::settings::ProviderSettings;
+use crate::records::write_only::WriteOnlyUses;
 use crate::records::{Handle, Head, LoadRecords, Record};
 use crate::run::failure::Failure;
 
@@ -344,11 +345,19 @@ impl Plan {
 
     /// The addresses that change, each with its future dependencies.
     pub fn dependencies(&self) -> impl Iterator<Item = (&Address, &Dependencies)> {
+        let public = self.content.public_dependencies.iter();
         self.content
             .targets
             .iter()
             .filter(|target| target.action != Action::NoOp)
             .map(|target| (&target.address, &target.dependencies))
+            .chain(public.map(|(address, dependencies)| (address, dependencies)))
+    }
+
+    /// The write-only attributes that the planned resources set. `None` in the plan files of
+    /// earlier versions.
+    pub fn write_only_uses(&self) -> Option<&WriteOnlyUses> {
+        self.content.write_only.as_ref()
     }
 
     /// Whether a provider reads local files for any of its changes.
@@ -374,6 +383,8 @@ impl Plan {
 }
 
 /// What a plan file holds in addition to what is shown.
+///
+/// A field that `pravo show` prints also has to be listed in [`Plan::public_part`].
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Content {
     pub(crate) destroy: bool,
@@ -494,6 +505,12 @@ pub(crate) struct Content {
     /// See [`Plan::provider_changes`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) provider_changes: Vec<String>,
+    /// See [`Plan::write_only_uses`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) write_only: Option<WriteOnlyUses>,
+    /// In the [public part](Plan::public_part) of a plan, which has no targets, their dependencies.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) public_dependencies: Vec<(Address, Dependencies)>,
     /// Whether the apply has found that other runs have changed the state since the plan.
     #[serde(skip)]
     pub(crate) is_rebased: bool,
@@ -595,10 +612,15 @@ impl Content {
             .dependents
             .iter_mut()
             .map(|(_, dependencies)| dependencies);
+        let public = self
+            .public_dependencies
+            .iter_mut()
+            .map(|(_, dependencies)| dependencies);
         puts.chain(heads)
             .chain(instances)
             .chain(targets)
             .chain(dependents)
+            .chain(public)
             .collect()
     }
 }

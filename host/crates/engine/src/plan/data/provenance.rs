@@ -138,6 +138,16 @@ impl Provenance {
         })
     }
 
+    /// The provenance for the public part of a sealed plan. If a sensitive value is masked in the
+    /// name of the state, it is masked in its place too.
+    pub(super) fn public_part(&self) -> Self {
+        let mut public = self.clone();
+        if self.state != self.place.name() {
+            public.place = Place::new(self.state.clone(), None);
+        }
+        public
+    }
+
     /// Checks that the state at `place` is the one that the plan was made from.
     ///
     /// A state is identified by its project ID together with its place, because a copy has the same

@@ -8,6 +8,7 @@ use pravo_model::{Name, Path, PathStep, Value, json};
 use serde::{Deserialize, Serialize};
 
 use super::merge::Ancestor;
+use super::sealed::public_changes;
 use super::stored_value;
 use super::withheld::{mask, replace};
 use crate::records::untyped::from_json;
@@ -209,6 +210,14 @@ impl Publication {
         };
         expected.iter().all(is_there)
             && (expected.contains_key(PUBLISH) || expected.len() == actual.len())
+    }
+
+    /// What a reviewer may see, for the public part of a sealed plan.
+    pub(super) fn public_part(&self) -> Self {
+        Self {
+            changes: public_changes(&self.changes),
+            ..Self::between(None, None)
+        }
     }
 
     /// Leaves out the sensitive values. The apply evaluates them again, so a plan file does not

@@ -285,26 +285,24 @@ pub(crate) fn mask(before: &mut Value, after: &mut Value, paths: &[Path]) {
     }
 }
 
-/// Replaces the part of `value` at `steps` with `by`. Nulls, unknowns and missing parts are left
-/// alone. If a step does not fit the kind of a value, that whole value is replaced.
+/// Replaces the [part](part_mut) of `value` at `steps` with `by`.
 pub(crate) fn replace(value: &mut Value, steps: &[PathStep], by: Value) {
-    let (inner, rest) = match (value, steps) {
-        (Value::Null | Value::Unknown, _) => return,
+    if let Some(part) = part_mut(value, steps) {
+        *part = by;
+    }
+}
+
+/// The part of `value` at `steps`, unless it is null, unknown or missing. If a step does not fit
+/// the kind of a value, the result is that whole value.
+pub(super) fn part_mut<'v>(value: &'v mut Value, steps: &[PathStep]) -> Option<&'v mut Value> {
+    match (value, steps) {
+        (Value::Null | Value::Unknown, _) => None,
         (Value::Map(entries), [PathStep::Attribute(name) | PathStep::Key(name), rest @ ..]) => {
-            (entries.get_mut(name), rest)
+            part_mut(entries.get_mut(name)?, rest)
         }
-        (Value::List(elements), [PathStep::Index(index), rest @ ..]) => (
-            usize::try_from(*index)
-                .ok()
-                .and_then(|index| elements.get_mut(index)),
-            rest,
-        ),
-        (value, _) => {
-            *value = by;
-            return;
+        (Value::List(elements), [PathStep::Index(index), rest @ ..]) => {
+            part_mut(elements.get_mut(usize::try_from(*index).ok()?)?, rest)
         }
-    };
-    if let Some(inner) = inner {
-        replace(inner, rest, by);
+        (value, _) => Some(value),
     }
 }

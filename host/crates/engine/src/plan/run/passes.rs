@@ -239,6 +239,7 @@ fn complete(
     }
 
     let secrets = planner.secrets.take().unwrap_or_default();
+    let write_only = std::mem::take(&mut planner.write_only);
     let mut credentials = ConfiguredSecrets::default();
     if planner
         .draft
@@ -285,6 +286,7 @@ fn complete(
     locate(&mut plan.blocked, specification.locator());
 
     plan.content.inputs = inputs;
+    plan.content.write_only = Some(write_only);
     plan.content.planned_at = Some(request.planned_at);
     plan.targets = resolve_aliases(
         &options.targets,

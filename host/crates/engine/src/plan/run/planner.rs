@@ -46,6 +46,7 @@ use crate::records::fingerprint::{FingerprintMatch, plan_key};
 use crate::records::input_files::{CurrentFiles, FileLists};
 use crate::records::location::LocationMismatch;
 use crate::records::renewal::{self, RenewingTypes};
+use crate::records::write_only::WriteOnlyUses;
 use crate::run::failure::Failure;
 use crate::run::options::Refresh;
 
@@ -81,6 +82,7 @@ pub(super) struct Planner<'a> {
     pub(super) key: [u8; 32],
     /// Collected only if tags or published values will be shown.
     pub(super) secrets: Option<ConfiguredSecrets>,
+    pub(super) write_only: WriteOnlyUses,
     /// In a destroy, the edges that take the place of outdated ones in the state.
     pub(super) corrected_edges: EdgesByAddress,
     imports: Vec<DeclaredImport>,
@@ -252,6 +254,7 @@ impl<'a> Planner<'a> {
             left_out_objects: LeftOutObjects::default(),
             key,
             secrets: None,
+            write_only: WriteOnlyUses::default(),
             corrected_edges: EdgesByAddress::new(),
             imports: Vec::new(),
             types: HashMap::new(),
@@ -429,6 +432,11 @@ impl<'a> Planner<'a> {
                 &subject.schema().block,
                 &body.config,
             ));
+        }
+
+        if body.kind == Kind::Resource && subject.has_secrets() {
+            self.write_only
+                .add(&body.address, subject.shape(), &body.config);
         }
 
         if body.kind != Kind::Ephemeral {

@@ -31,6 +31,10 @@ pub(crate) trait BackendUpdater: Send + Sync {
     async fn delete_state(&self) -> Result<(), StoreFault>;
     /// Stores a text next to the state, unless that name is taken. Returns the name.
     async fn keep_copy(&self, suffix: &str, text: &str) -> Result<String, StoreFault>;
+    /// The copies whose suffixes begin with `start`, each as its suffix and its text.
+    async fn copies(&self, start: &str) -> Result<Vec<(String, String)>, StoreFault>;
+    /// Overwrites a copy.
+    async fn replace_copy(&self, suffix: &str, text: &str) -> Result<(), StoreFault>;
 }
 
 /// What Terraform stores with a lock, and shows to whoever finds it taken.
@@ -253,6 +257,33 @@ impl TerraformLock {
                     .await
             });
         name.map(|name| printable(&name))
+    }
+
+    /// The [copies](Self::keep_copy) whose suffixes begin with `start`, each as its suffix and its
+    /// text.
+    ///
+    /// # Errors
+    /// If the backend fails.
+    pub fn copies(&self, start: &'static str) -> Result<Vec<(String, String)>, StateError> {
+        self.client
+            .run_blocking("read the copies of", move |client| async move {
+                let updater = updater(&client)?;
+                client.retry("get", "copy", || updater.copies(start)).await
+            })
+    }
+
+    /// Overwrites the copy that has `suffix`.
+    ///
+    /// # Errors
+    /// If the backend fails.
+    pub fn replace_copy(&self, suffix: String, text: String) -> Result<(), StateError> {
+        self.client
+            .run_blocking("write a copy of", |client| async move {
+                let updater = updater(&client)?;
+                client
+                    .retry("put", "copy", || updater.replace_copy(&suffix, &text))
+                    .await
+            })
     }
 }
 

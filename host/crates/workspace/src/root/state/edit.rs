@@ -8,6 +8,7 @@ use pravo_model::state::{Change, Record, StateCommand, StateStore as _, StateVie
 use pravo_model::{Address, Path, Prefixes, Value, json};
 use pravo_terraform::tree::is_project;
 
+use super::purge::{AttributePurge, failure_warning};
 use super::{RootState, commit, no_record};
 use crate::Error;
 use crate::base::store::entry;
@@ -115,9 +116,11 @@ impl RootState {
                  run pravo state rekey there",
             )));
         }
-        Ok(state
+        let moves = state
             .transfer_selected(from, target, to, is_selected)
-            .await?)
+            .await?;
+        self.purge_moved_secrets(&moves);
+        Ok(moves)
     }
 
     /// The first record at or below `from` that has a sensitive value, or whose provider instance
@@ -151,6 +154,18 @@ impl RootState {
             }
         }
         Ok(None)
+    }
+
+    /// Purges the sensitive values of records that have moved to another root, since those who can
+    /// read this state may have no right to that root's secrets.
+    fn purge_moved_secrets(&self, moves: &[(Address, Address)]) {
+        let left: Vec<Address> = moves.iter().map(|(old, _)| old.clone()).collect();
+        let purged = AttributePurge::of_all_secrets(&self.loader, &self.store, &left)
+            .and_then(|purge| purge.run(&self.loader, &self.store, Vec::new()));
+        if let Err(error) = purged {
+            let help = "remove each of them with pravo state prune --purge FILE";
+            self.loader.warn(&[failure_warning(&error, help)]);
+        }
     }
 
     /// Removes records or groups, and closes their intents, without destroying any object.

@@ -3,6 +3,7 @@
 mod edit;
 pub mod history;
 mod other_root;
+pub(crate) mod purge;
 mod repair;
 
 use std::sync::Arc;

@@ -10,6 +10,7 @@ mod rounds;
 mod unchanged;
 mod undo;
 mod undone_outputs;
+mod write_only;
 
 use std::collections::HashSet;
 use std::path::PathBuf;
@@ -24,6 +25,7 @@ use self::rounds::FollowUpReview;
 pub use self::rounds::{AutoApprove, FollowUp, Reviewer};
 pub use self::undo::Undo;
 use self::undone_outputs::UndoneOutputs;
+use self::write_only::WriteOnlyPurge;
 use super::plan::variables::SetVariables;
 use super::plan::{PlanUse, provenance};
 use crate::base::blocking::{STACK, blocking};
@@ -283,9 +285,21 @@ impl PendingApply<'_> {
             workspace.state_check().accept();
         }
         workspace.keep_project_outputs();
+        let mut purge = match &applied {
+            Ok(applied) if operation == Operation::Apply => {
+                WriteOnlyPurge::after(workspace, &plan.plan, applied.is_complete())
+            }
+            _ => Ok(WriteOnlyPurge::default()),
+        };
         let last = [binding, activity, stage, variables]
             .into_iter()
             .flatten()
+            .chain(
+                purge
+                    .as_mut()
+                    .ok()
+                    .and_then(WriteOnlyPurge::take_annotation),
+            )
             .collect();
         let concluded = publisher.conclude(last).await.and(published).and(restored);
         if is_accepted && concluded.is_ok() {
@@ -293,6 +307,11 @@ impl PendingApply<'_> {
         }
         // Releases the lock.
         drop(publisher);
+        if concluded.is_ok()
+            && let Err(error) = purge.and_then(|purge| purge.run(workspace))
+        {
+            write_only::warn(workspace, &error);
+        }
 
         let errors = applied
             .as_ref()

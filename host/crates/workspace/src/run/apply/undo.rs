@@ -6,10 +6,10 @@ use std::path::PathBuf;
 
 use pravo_diag::{Diagnostic, codes};
 use pravo_engine::{Consent, PlanOptions};
-use pravo_model::Address;
 use pravo_model::purged::is_purged;
 use pravo_model::specification::Kind;
-use pravo_model::state::{StateView, TransactionId};
+use pravo_model::state::{StateCommand, StateView, TransactionId};
+use pravo_model::{Address, Prefixes};
 
 use super::{LockedWorkspace, PendingApply, PlanOrigin};
 use crate::root::policies::Policies;
@@ -39,7 +39,11 @@ impl Workspace {
         self.state_check().report(&*view)?;
         let inner = self
             .quiet_engine(&self.loaded.front_end())
-            .prepare_undo(&*view, require_undoable(&*view, transaction)?, excludes)
+            .prepare_undo(
+                &*view,
+                require_undoable(&*view, transaction, excludes)?,
+                excludes,
+            )
             .await?;
         Ok(Undo {
             workspace: self,
@@ -162,17 +166,37 @@ fn with_undo_advice(mut failure: pravo_engine::Failure) -> pravo_engine::Failure
 
 /// Checks that a transaction exists, and that no secret has been purged from any of the records
 /// that would be restored.
-fn require_undoable(view: &dyn StateView, transaction: u64) -> Result<TransactionId, Error> {
+fn require_undoable(
+    view: &dyn StateView,
+    transaction: u64,
+    excludes: &[Address],
+) -> Result<TransactionId, Error> {
     let before = TransactionId(transaction.saturating_sub(1));
     let transaction = existing(view, transaction)?;
-    let changed: BTreeSet<_> = view
-        .history(before, TransactionId(u64::MAX))?
-        .into_iter()
-        .map(|entry| entry.address)
+    let history = view.history(before, TransactionId(u64::MAX))?;
+
+    // An undo leaves a record alone that has moved to another root.
+    let transfers: BTreeSet<u64> = view
+        .transactions()?
+        .iter()
+        .filter(|run| StateCommand::of(run) == Some(StateCommand::Move))
+        .map(|run| run.id)
         .collect();
-    for address in changed {
+    let transferred: BTreeSet<&Address> = history
+        .iter()
+        .filter(|entry| entry.record.is_none() && transfers.contains(&entry.transaction.0))
+        .map(|entry| &entry.address)
+        .collect();
+
+    let excluded = Prefixes::from_iter(excludes);
+    let restored: BTreeSet<&Address> = history
+        .iter()
+        .map(|entry| &entry.address)
+        .filter(|address| !excluded.cover(address) && !transferred.contains(address))
+        .collect();
+    for address in restored {
         if view
-            .record_at(&address, before)?
+            .record_at(address, before)?
             .is_some_and(|record| record.head.kind == Kind::Resource && is_purged(&record))
         {
             let text = format!(
@@ -181,7 +205,9 @@ fn require_undoable(view: &dyn StateView, transaction: u64) -> Result<Transactio
             );
             return Err(Error::of(
                 Diagnostic::error("undo.purged", text)
-                    .with_help("revert the specification and apply it instead"),
+                    .with_help(format!(
+                        "revert the specification and apply it instead, or undo the rest with --exclude '{address}'"
+                    )),
             ));
         }
     }

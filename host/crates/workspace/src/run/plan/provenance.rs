@@ -4,16 +4,17 @@ use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
 use pravo_engine::{Place, Plan, Provenance};
-use pravo_model::settings::{KeySource, Location};
+use pravo_model::settings::{KeySource, Location, StateSettings};
 use pravo_model::state::StateView;
 use pravo_secrets::classifier::may_be_secret;
 use pravo_secrets::masker::replace_text;
 use pravo_secrets::{SENSITIVE, spellings};
 use pravo_specification::load::Stages;
+use pravo_state::State;
 
 use super::variables::SetVariables;
 use crate::run::saved::codec;
-use crate::{Error, Workspace};
+use crate::{Error, Loader, Workspace};
 
 /// Longer tags are left out, because they are data rather than the name of a stage.
 const LONGEST_TAG: usize = 100;
@@ -24,10 +25,19 @@ const SHORTEST_SECRET: usize = 8;
 
 /// Where the state of a workspace is.
 pub(crate) fn place(workspace: &Workspace) -> Place {
-    let full = workspace.store.place();
-    let is_file = matches!(workspace.settings().state.location, Location::File(_));
+    place_of(
+        &workspace.loader,
+        &workspace.settings().state,
+        &workspace.store,
+    )
+}
+
+/// Where a state of the root of `loader` is.
+pub(crate) fn place_of(loader: &Loader, settings: &StateSettings, state: &State) -> Place {
+    let full = state.place();
+    let is_file = matches!(settings.location, Location::File(_));
     let relative = is_file.then(|| {
-        relative_to(workspace.loader.directory(), Path::new(&full))
+        relative_to(loader.directory(), Path::new(&full))
             .display()
             .to_string()
     });
@@ -109,7 +119,7 @@ pub(crate) fn login_inputs(workspace: &Workspace, plan: &Plan) -> BTreeSet<Strin
 
 /// Whether a string appears in the URL of a state but not in the store's `place`, which omits the
 /// credentials.
-pub(super) fn is_state_credential(workspace: &Workspace, text: &str) -> bool {
+pub(crate) fn is_state_credential(workspace: &Workspace, text: &str) -> bool {
     let settings = workspace.settings();
     let mut states = settings.roots.values().chain([&settings.state]);
     states.any(|state| matches!(&state.location, Location::Postgres { url: Some(url), .. } if url.contains(text)))

@@ -1,13 +1,14 @@
 //! Writing and reading saved plans.
 
 pub(crate) mod codec;
+mod sealing;
 mod tags;
 
 use std::io::Read as _;
 use std::path::Path;
 
 use pravo_diag::Diagnostic;
-use pravo_engine::Plan;
+use pravo_engine::{Plan, SealedPlanFile};
 use pravo_specification::load::has_package_file_name;
 use pravo_state::Keys;
 use pravo_terraform::tree::is_source_name;
@@ -25,12 +26,28 @@ pub fn advice_for_source_file(argument: &Path) -> Option<&'static str> {
     )
 }
 
+/// How much of a sealed plan to read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PlanParts {
+    /// What is shown, without the sensitive values. That needs no state, and cannot be applied.
+    Public,
+    /// Everything, which needs the plan's state.
+    All,
+}
+
 impl Loader {
-    /// Reads a saved plan. An encrypted plan is decrypted with the root's keys, because a plan file
-    /// must not be able to specify a key command to run.
+    /// Reads a saved plan in order to apply it.
     #[doc(hidden)]
     pub fn read_plan(&self, file: &Path) -> Result<Plan, Error> {
-        self.decode_plan(self.read_plan_file(file)?, file)
+        self.read_plan_parts(file, PlanParts::All)
+    }
+
+    /// Reads a saved plan, or only its public part if it is sealed.
+    ///
+    /// # Errors
+    /// If the file is no plan, or its key is needed and not available.
+    pub fn read_plan_parts(&self, file: &Path, parts: PlanParts) -> Result<Plan, Error> {
+        self.decode_plan(self.read_plan_file(file)?, file, parts)
     }
 
     pub(crate) fn read_plan_file(&self, file: &Path) -> Result<Vec<u8>, Error> {
@@ -45,8 +62,14 @@ impl Loader {
         })
     }
 
-    /// Decodes the plan of this root, which was read from `file`.
-    pub(crate) fn decode_plan(&self, mut bytes: Vec<u8>, file: &Path) -> Result<Plan, Error> {
+    /// Decodes the plan of this root, which was read from `file`. An encrypted plan is decrypted
+    /// with the root's keys, because a plan file must not be able to specify a key command to run.
+    pub(crate) fn decode_plan(
+        &self,
+        mut bytes: Vec<u8>,
+        file: &Path,
+        parts: PlanParts,
+    ) -> Result<Plan, Error> {
         if Keys::is_encrypted(&bytes) {
             bytes = self
                 .open_state()?
@@ -55,11 +78,22 @@ impl Loader {
                 .decrypt(bytes, &format!("the plan {}", file.display()))?;
         }
         let unreadable = |error| {
-            Diagnostic::error("plan.file", format!("{}: {error}", file.display())).with_help(
-                advice_for_source_file(file).unwrap_or("create a new one with pravo plan --out"),
-            )
+            let help =
+                advice_for_source_file(file).unwrap_or("create a new one with pravo plan --out");
+            let summary = format!("{}: {error}", file.display());
+            Error::of(Diagnostic::error("plan.file", summary).with_help(help))
         };
-        Plan::decode(&bytes).map_err(|error| Error::of(unreadable(error)))
+
+        let Some(sealed) = SealedPlanFile::parse(&bytes).map_err(unreadable)? else {
+            return Plan::decode(&bytes).map_err(unreadable);
+        };
+        let public = Plan::decode(sealed.public).map_err(unreadable)?;
+        match parts {
+            PlanParts::Public => Ok(public),
+            PlanParts::All => {
+                Plan::decode(&self.unseal_plan(sealed, &public, file)?).map_err(unreadable)
+            }
+        }
     }
 }
 
@@ -76,13 +110,11 @@ impl Workspace {
         write_plan_file(&self.loader, file, &self.encode_plan(plan)?)
     }
 
-    /// Encodes a plan for a file, without its secrets or encrypted with the state's keys.
-    ///
-    /// Without keys, the tags that may be part of a secret are left out too, and the user has to
-    /// pass them again for the apply. Only such a plain file gets a rule that keeps it out of Git.
+    /// Encodes a plan for a file. It is encrypted as a whole if the state is, and is otherwise
+    /// sealed if the state has a key for that. Only an encrypted file gets no rule that keeps it
+    /// out of Git.
     pub(crate) fn encode_plan(&self, plan: &CheckedPlan) -> Result<EncodedPlan, Error> {
         self.allow_saving()?;
-        let keys = self.store.keys();
         let view = self.view()?;
         let mut plan = plan
             .plan
@@ -91,27 +123,53 @@ impl Workspace {
         plan.set_commit(self.commit());
         plan.set_activity(self.activity_of_plan());
         plan.set_provider_changes(self.provider_changes(&*view)?);
+        // A plan of an empty state is valid whichever key that state gets.
+        let is_empty = view.last_transaction()?.is_none();
         drop(view);
 
-        if keys.is_empty() {
-            for tag in plan.withhold_tags() {
-                let what = codec::describe(&tag);
-                let note = format!(
-                    "\nNote: the value of {what} may be part of a secret, so it is not saved; \
-                     pass it again when you apply."
-                );
-                self.loader.reporter.note(&note);
-            }
+        let keys = self.store.keys();
+        if !keys.is_empty() {
+            return Ok(EncodedPlan {
+                bytes: keys.encrypt(into_bytes(plan)?)?,
+                git_rule: None,
+            });
         }
-        let rules = RulePlacement::for_plan(&plan);
-        let bytes = plan
-            .into_bytes()
-            .map_err(|error| Error::message("plan.file", error.to_string()))?;
-        Ok(EncodedPlan {
-            bytes: keys.encrypt(bytes)?,
-            git_rule: keys.is_empty().then_some(rules),
-        })
+
+        let git_rule = Some(RulePlacement::for_plan(&plan));
+        let key = if is_empty {
+            None
+        } else {
+            self.store.plan_key()?
+        };
+        let bytes = match key {
+            Some(key) => self.seal_plan(plan, &key)?,
+            None => self.encode_unsealed(plan)?,
+        };
+        Ok(EncodedPlan { bytes, git_rule })
     }
+
+    /// Encodes a plan in plain text, and says so. The tags that may be part of a secret with a
+    /// sensitive rule are left out, and the user has to pass them again for the apply.
+    fn encode_unsealed(&self, mut plan: Plan) -> Result<Vec<u8>, Error> {
+        let reporter = &self.loader.reporter;
+        reporter.note(
+            "\nNote: this plan is not sealed, so its file may reveal secrets. The state has no key \
+             yet; the next apply adds one.",
+        );
+        for tag in plan.withhold_tags() {
+            let what = codec::describe(&tag);
+            reporter.note(&format!(
+                "\nNote: the value of {what} may be part of a secret, so it is not saved; pass it \
+                 again when you apply."
+            ));
+        }
+        into_bytes(plan)
+    }
+}
+
+fn into_bytes(plan: Plan) -> Result<Vec<u8>, Error> {
+    plan.into_bytes()
+        .map_err(|error| Error::message("plan.file", error.to_string()))
 }
 
 /// The contents of a plan file.

@@ -106,10 +106,9 @@ fn with_saved_tags(loader: &Loader, saved: &[String]) -> Result<Loader, Error> {
     ))
 }
 
-/// Opens the root for a saved plan that has a provenance. If tags or variables differ from the
-/// saved values, this checks that they only supply credentials, and lets `plan` accept them.
-async fn open(loader: &Loader, plan: &mut Plan, tags: &[String]) -> Result<Workspace, Error> {
-    let mut saved = Tags::parse(tags.iter().map(String::as_str));
+/// A loader with the `saved` tags, in which the values of this run take precedence, whether they
+/// come from options or from the environment.
+fn with_current_values(loader: &Loader, saved: &Tags) -> Result<Loader, Error> {
     let variables = tags::from_environment(loader.environment())?;
     let current = |(name, value): &(String, Option<String>)| {
         (
@@ -121,9 +120,28 @@ async fn open(loader: &Loader, plan: &mut Plan, tags: &[String]) -> Result<Works
     };
     let tags = Tags {
         values: saved.values.iter().map(current).collect(),
-    }
-    .arguments();
-    let mut workspace = with_saved_tags(loader, &tags)?.open_with(plan.is_destroy())?;
+    };
+    with_saved_tags(loader, &tags.arguments())
+}
+
+/// Two loaders for the state of a saved plan. In the first, the tags of this run take precedence,
+/// and in the second, those of the plan.
+pub(super) fn loaders_for_state(loader: &Loader, plan: &Plan) -> Result<[Loader; 2], Error> {
+    let (tags, variables) = codec::decode(plan.tags())?;
+    let saved = Tags::parse(tags.iter().map(String::as_str));
+    let as_given = with_current_values(&with_saved_selection(loader, plan, variables)?, &saved)?;
+
+    let mut as_planned = as_given.clone();
+    let given = as_given.parameters.options().tags;
+    as_planned.parameters.tags = tags::overlay(given, saved).arguments();
+    Ok([as_given, as_planned])
+}
+
+/// Opens the root for a saved plan that has a provenance. If tags or variables differ from the
+/// saved values, this checks that they only supply credentials, and lets `plan` accept them.
+async fn open(loader: &Loader, plan: &mut Plan, tags: &[String]) -> Result<Workspace, Error> {
+    let mut saved = Tags::parse(tags.iter().map(String::as_str));
+    let mut workspace = with_current_values(loader, &saved)?.open_with(plan.is_destroy())?;
 
     // A tag without a value, such as `-t prod`, may set the same field as a variable.
     let given = loader.parameters.given_tags(loader.environment())?;

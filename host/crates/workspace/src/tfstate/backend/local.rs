@@ -20,6 +20,7 @@ use crate::Error;
 use crate::tfstate::format::MAX_BYTES;
 
 const NEXT: &str = ".pravo-next";
+const BACKUP: &str = ".backup";
 const PRIVATE: u32 = 0o600;
 const GROUP_MAY_WRITE: u32 = 0o020;
 
@@ -97,7 +98,7 @@ impl LocalLock {
 
     /// Saves `text` as the state's backup. If the state is private, so is the backup.
     fn back_up(&self, text: &str) -> io::Result<()> {
-        let backup = with_suffix(&self.path, ".backup");
+        let backup = with_suffix(&self.path, BACKUP);
         if fs::metadata(&self.path)?.permissions().mode() & 0o777 == PRIVATE {
             pravo_files::replace_private(&backup, text.as_bytes())
         } else {
@@ -171,6 +172,33 @@ impl LocalLock {
             }
             _ => Ok((path, shown.display().to_string())),
         }
+    }
+
+    /// The backup, and the copies whose suffixes begin with `start`, each as its suffix and its
+    /// text.
+    pub(crate) fn copies(&self, start: &str) -> Result<Vec<(String, String)>, Error> {
+        let failed = self.failed("read the copies of");
+        let state_name = self.path.file_name().unwrap_or_default().to_string_lossy();
+        let directory = self.path.parent().unwrap_or(&self.path);
+
+        let mut copies = Vec::new();
+        for entry in directory.read_dir().map_err(&failed)? {
+            let entry = entry.map_err(&failed)?;
+            let name = entry.file_name();
+            if let Some(suffix) = name.to_string_lossy().strip_prefix(&*state_name)
+                && (suffix == BACKUP || suffix.starts_with(start))
+            {
+                let text = pravo_files::read_text(&entry.path(), MAX_BYTES).map_err(&failed)?;
+                copies.push((suffix.to_owned(), text));
+            }
+        }
+        Ok(copies)
+    }
+
+    /// Overwrites the copy that has `suffix`.
+    pub(crate) fn replace_copy(&self, suffix: &str, text: &str) -> Result<(), Error> {
+        pravo_files::replace_private(&with_suffix(&self.path, suffix), text.as_bytes())
+            .map_err(|error| Error::file("write", &with_suffix(&self.shown, suffix), &error))
     }
 }
 

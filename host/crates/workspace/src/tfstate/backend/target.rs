@@ -138,6 +138,23 @@ impl TfstateTarget {
             Lock::Remote(lock) => Ok((blocking(|| lock.keep_copy(suffix, text))?, None)),
         }
     }
+
+    /// The copies whose suffixes begin with `start`, and the backup of a local state. Each is
+    /// returned as its suffix and its text.
+    pub(crate) fn copies(&self, start: &'static str) -> Result<Vec<(String, String)>, Error> {
+        match &self.lock {
+            Lock::Local(lock) => lock.copies(start),
+            Lock::Remote(lock) => Ok(blocking(|| lock.copies(start))?),
+        }
+    }
+
+    /// Overwrites one of the [copies](Self::copies).
+    pub(crate) fn replace_copy(&self, suffix: String, text: String) -> Result<(), Error> {
+        match &self.lock {
+            Lock::Local(lock) => lock.replace_copy(&suffix, &text),
+            Lock::Remote(lock) => Ok(blocking(|| lock.replace_copy(suffix, text))?),
+        }
+    }
 }
 
 pub(crate) fn refusal(why: &str, advice: &str) -> Error {

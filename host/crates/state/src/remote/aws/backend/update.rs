@@ -8,6 +8,7 @@ use object_store::{Attribute, Attributes, ObjectStoreExt as _, PutMode, PutOptio
 
 use super::{S3, StateObjects};
 use crate::remote::backend::{BackendUpdater, LockClaim, download, find, object_path};
+use crate::remote::bucket::names_after;
 use crate::remote::uploads::expecting;
 use crate::remote::{StoreFault, Version};
 
@@ -21,6 +22,10 @@ pub(super) fn json_upload(mode: PutMode, tags: &TagSet) -> PutOptions {
 }
 
 impl StateObjects {
+    fn copy_key(&self, suffix: &str) -> Result<Path, StoreFault> {
+        object_path(&format!("{}{suffix}", self.state)).map_err(StoreFault::Refused)
+    }
+
     async fn read(&self, key: &Path) -> Result<Option<(Vec<u8>, Version)>, StoreFault> {
         let Some(found) = find(&self.bucket, key).await? else {
             return Ok(None);
@@ -145,10 +150,31 @@ impl BackendUpdater for S3 {
 
     async fn keep_copy(&self, suffix: &str, text: &str) -> Result<String, StoreFault> {
         let stored = self.stored().await?;
-        let key = object_path(&format!("{}{suffix}", stored.state)).map_err(StoreFault::Refused)?;
+        let key = stored.copy_key(suffix)?;
         stored
             .write_json(&key, text.as_bytes(), PutMode::Create, &self.state_tags)
             .await?;
         Ok(format!("{}{suffix}", self.objects.state))
+    }
+
+    async fn copies(&self, start: &str) -> Result<Vec<(String, String)>, StoreFault> {
+        let stored = self.stored().await?;
+        let mut copies = Vec::new();
+        for rest in names_after(&stored.bucket, stored.copy_key(start)?.as_ref()).await? {
+            let suffix = format!("{start}{rest}");
+            if let Some(bytes) = download(&stored.bucket, &stored.copy_key(&suffix)?).await? {
+                copies.push((suffix, String::from_utf8_lossy(&bytes).into_owned()));
+            }
+        }
+        Ok(copies)
+    }
+
+    async fn replace_copy(&self, suffix: &str, text: &str) -> Result<(), StoreFault> {
+        let stored = self.stored().await?;
+        let key = stored.copy_key(suffix)?;
+        stored
+            .write_json(&key, text.as_bytes(), PutMode::Overwrite, &self.state_tags)
+            .await
+            .map(drop)
     }
 }

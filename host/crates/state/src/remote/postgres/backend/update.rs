@@ -205,4 +205,27 @@ impl BackendUpdater for Pg {
         self.copies.insert(&client, &name, text, "NOTHING").await?;
         Ok(format!("the row {name} of {}", self.copies))
     }
+
+    async fn copies(&self, start: &str) -> Result<Vec<(String, String)>, StoreFault> {
+        let statement = format!(
+            "SELECT substr(name, length($1) + 1), data FROM {} WHERE left(name, length($1)) = $1",
+            self.copies
+        );
+        let mut copies = Vec::new();
+        for row in self.query(&statement).await? {
+            let suffix: String = row.try_get(0)?;
+            if suffix.starts_with(start) {
+                copies.push((suffix, row.try_get(1)?));
+            }
+        }
+        Ok(copies)
+    }
+
+    async fn replace_copy(&self, suffix: &str, text: &str) -> Result<(), StoreFault> {
+        let client = self.connector.connect().await?;
+        let name = format!("{}{suffix}", self.workspace);
+        self.copies
+            .insert(&client, &name, text, "UPDATE SET data = $2")
+            .await
+    }
 }

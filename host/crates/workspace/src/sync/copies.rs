@@ -1,0 +1,56 @@
+//! Purges attributes from the copies that pravo has made of Terraform's state: the one from before
+//! its first write, and the backup of a local state.
+//!
+//! The copies are edited and not deleted, because one may have entries that exist nowhere else.
+
+use pravo_state::{SecretAttributes, take_attribute};
+use serde_json::Value as Json;
+
+use super::Syncer;
+use crate::Error;
+use crate::tfstate::format::document::TfstateDocument;
+
+/// What follows the state's name in that of a copy, before its serial and its hash.
+pub(super) const COPY_SUFFIX: &str = ".pravo-serial-";
+
+impl Syncer {
+    /// Sets `attributes` to null in all copies. `state` is the ID of pravo's state.
+    pub(crate) fn purge_copies(
+        &self,
+        state: &str,
+        attributes: &SecretAttributes,
+    ) -> Result<(), Error> {
+        let Some(backend) = self.reading().backend else {
+            return Ok(());
+        };
+        let target = self.loader.open_target(backend, &self.workspace, state)?;
+        for (suffix, text) in target.copies(COPY_SUFFIX)? {
+            if text.is_empty() {
+                continue;
+            }
+            let mut document = TfstateDocument::parse(&text).map_err(|why| {
+                let name = target.source.place() + &suffix;
+                Error::message("state.purge", format!("cannot read {name}: {why}"))
+            })?;
+            if clear(&mut document, attributes) {
+                target.replace_copy(suffix, document.to_text())?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Sets `attributes` to null, and returns whether any had a value.
+fn clear(document: &mut TfstateDocument, attributes: &SecretAttributes) -> bool {
+    let mut is_changed = false;
+    for (address, paths) in attributes {
+        let entry = document.entries.get_mut(address);
+        let objects = entry.into_iter().flat_map(|entry| &mut entry.objects);
+        for stored in objects.filter_map(|object| object.get_mut("attributes")) {
+            for path in paths {
+                is_changed |= take_attribute(stored, path.steps(), &Json::Null).is_some();
+            }
+        }
+    }
+    is_changed
+}
