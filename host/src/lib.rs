@@ -13,6 +13,7 @@
 //! | How does `PRAVO_APPROVALS` become a trust level? | `context` |
 //! | How is a plan or a value shown as text, JSON or Markdown? | [`render`] |
 //! | Which stream does a line go to? | [`terminal`], [`observer`] |
+//! | What do Ctrl-C and TERM do? | `signals` |
 //! | Which exit code does a result have? | [`exit`] |
 //! | Which files do the arguments of `pravo eval` name? | [`cue`] |
 
@@ -32,6 +33,7 @@ pub mod logging;
 mod misplaced_stage;
 pub mod observer;
 pub mod render;
+mod signals;
 pub mod tags;
 pub mod terminal;
 mod terraform;
@@ -40,7 +42,6 @@ mod terraform_mode;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use clap::FromArgMatches as _;
 use pravo_workspace::{Environment, Interrupt, StageOption};
@@ -193,7 +194,7 @@ fn run(
         // With a handler, a write beyond the file size limit fails like any other write instead of
         // killing the process.
         let _file_too_large = signal(SignalKind::from_raw(rustix::process::Signal::XFSZ.as_raw()));
-        let signals = tokio::spawn(handle_signals(
+        let signals = tokio::spawn(signals::handle(
             terminal.clone(),
             startup.interrupt.clone(),
             cli.command.stops_gracefully(),
@@ -241,62 +242,4 @@ fn command_in_root(
         with_absolute_paths(definition, &startup.directory)
     };
     Command::from_arg_matches(&definition.try_get_matches_from(&invocation.arguments)?)
-}
-
-/// Signals that follow each other this closely count as one. `timeout` signals both its child and
-/// its process group, and a wrapper such as `npm run` forwards a Ctrl-C that pravo has also
-/// received.
-const SAME_INTERRUPT: Duration = Duration::from_millis(50);
-
-/// Handles interrupts. After the first signal nothing new is started, the second cancels what is
-/// running, and the third exits the process. Commands that do not stop gracefully exit on the
-/// first.
-async fn handle_signals(terminal: Arc<Terminal>, interrupt: Interrupt, stops_gracefully: bool) {
-    let (Ok(mut interrupts), Ok(mut terminations)) = (
-        signal(SignalKind::interrupt()),
-        signal(SignalKind::terminate()),
-    ) else {
-        return;
-    };
-    // If pravo was started with `nohup`, a hangup must not stop the run.
-    let mut hangups = if ignores_hangups() {
-        None
-    } else {
-        signal(SignalKind::hangup()).ok()
-    };
-    let mut previous: Option<Instant> = None;
-    loop {
-        tokio::select! {
-            _ = interrupts.recv() => {}
-            _ = terminations.recv() => {}
-            Some(_) = async { hangups.as_mut()?.recv().await } => {}
-        }
-        if previous.is_some_and(|previous| previous.elapsed() < SAME_INTERRUPT) {
-            continue;
-        }
-        previous = Some(Instant::now());
-
-        if interrupt.level() >= 2 || !stops_gracefully {
-            terminal.show_input();
-            terminal.live("");
-            terminal.report(&terminal.refusals.take(), &Default::default());
-            std::process::exit(exit::INTERRUPTED);
-        }
-        interrupt.raise();
-    }
-}
-
-/// Whether the process was started with `SIGHUP` ignored.
-#[expect(
-    unsafe_code,
-    reason = "there is no safe way to ask for a signal's action"
-)]
-fn ignores_hangups() -> bool {
-    // SAFETY: all zeros are a valid `sigaction`. Without a new action, the call only writes the
-    // current one to it.
-    unsafe {
-        let mut current: libc::sigaction = std::mem::zeroed();
-        libc::sigaction(libc::SIGHUP, std::ptr::null(), &raw mut current) == 0
-            && current.sa_sigaction == libc::SIG_IGN
-    }
 }

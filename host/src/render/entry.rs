@@ -289,9 +289,11 @@ impl PlanEntry {
         }
     }
 
-    /// The reason for a deletion or a replacement, unless a line of the body gives it.
+    /// The reason for a deletion, a replacement or a repeated update, unless a line of the body
+    /// gives it.
     fn reason_remark(&self, change: &ResourceChange) -> Option<String> {
         match change.reason {
+            Reason::Unconfirmed => explanation(change.reason).map(str::to_owned),
             _ if !self.is_destructive() || self.reason.is_empty() => None,
             _ if !change.action.is_replace() => Some(self.reason.to_owned()),
             Reason::Tainted => Some("tainted".to_owned()),
@@ -692,6 +694,7 @@ pub(super) fn explanation(reason: Reason) -> Option<&'static str> {
         Reason::ProviderUnknown => "the configuration of its provider is not known until the apply",
         Reason::Retry => "--retry asks for it",
         Reason::Cascade => "it goes with another object that this plan deletes",
+        Reason::Unconfirmed => "an update did not finish, so its secrets are sent again",
         Reason::Configuration | Reason::Dependency => return None,
     })
 }

@@ -2,7 +2,7 @@
 
 use pravo_sdk::schema::ResourceFeatures;
 use pravo_sdk::validators::exactly_one_of;
-use pravo_sdk::{Attr, Context, Diagnostics, Resource, Result};
+use pravo_sdk::{Attr, Context, Diagnostics, Plan, Resource, Result};
 
 use crate::digests::Digests;
 use crate::permission;
@@ -48,6 +48,12 @@ impl Resource for SensitiveFile {
             ("source", &config.source),
         ];
         exactly_one_of(&arguments, diagnostics);
+    }
+
+    fn plan(plan: &mut Plan<Self>) {
+        if plan.prior.is_none() {
+            stored::declare_input(&plan.config.source);
+        }
     }
 
     fn create(mut planned: Self, _: &Context<'_, ()>) -> Result<Self> {

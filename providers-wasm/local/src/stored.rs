@@ -48,6 +48,15 @@ pub fn contents(
     Ok(plain.known().cloned().unwrap_or_default().into_bytes())
 }
 
+/// Reads the `source` of a file that is about to be created, so that pravo knows it as an input of
+/// the plan, and refuses a saved plan once it has changed.
+pub fn declare_input(source: &Attr<String>) {
+    if let Some(path) = source.known().filter(|path| !path.is_empty()) {
+        // An earlier step of the apply may write the file, so only the create reports an error.
+        let _ = files::read(path);
+    }
+}
+
 /// Writes a file, creating missing parent directories.
 pub fn write(
     path: &str,

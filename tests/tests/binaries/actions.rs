@@ -70,6 +70,59 @@ fn a_failed_action_skips_the_change_that_it_precedes() {
     assert_eq!(sandbox.read("out/log"), None);
 }
 
+/// An object with three actions after `event`, the second of which has this `text`.
+fn followed_by(event: &str, input: &str, text: &str) -> String {
+    format!(
+        r#"
+        a: $p.#Resource.trace_object & {{name: "a", input: "{input}", $lifecycle: {event}: [one, two, three]}}
+        one: $p.#Action.trace_note & {{text: "1"}}
+        two: $p.#Action.trace_note & {{text: "{text}"}}
+        three: $p.#Action.trace_note & {{text: "3"}}
+        "#
+    )
+}
+
+#[test]
+fn actions_after_a_change_stay_pending_until_they_succeed() {
+    for event in ["after_create", "after_update"] {
+        let Some(sandbox) = fixture("framework", LOGGING, &followed_by(event, "1", "fail")) else {
+            return;
+        };
+        if event == "after_update" {
+            sandbox.pravo(APPLY).exits(0);
+            rewrite(&sandbox, &followed_by(event, "2", "fail"));
+        }
+        sandbox.pravo(APPLY).exits(1).says(&["stays pending"]);
+        sandbox.pravo(APPLY).exits(1);
+        assert_eq!(drain_log(&sandbox).matches("note 1").count(), 1);
+
+        let input = if event == "after_update" { "2" } else { "1" };
+        rewrite(&sandbox, &followed_by(event, input, "2"));
+        prints(
+            sandbox.pravo("plan --out saved"),
+            &format!("# two (trace_note) will be invoked: {event} of a"),
+        );
+        sandbox.pravo("apply saved").exits(0);
+        assert_eq!(drain_log(&sandbox), "note 2, note 3");
+        sandbox.pravo(SETTLED).exits(0);
+    }
+}
+
+#[test]
+fn a_pending_action_ends_when_it_is_run_by_hand_or_taken_off_its_list() {
+    let code = |text| followed_by("after_create", "1", text);
+    let Some(sandbox) = fixture("framework", LOGGING, &code("fail")) else {
+        return;
+    };
+    sandbox.pravo(APPLY).exits(1);
+    rewrite(&sandbox, &code("2"));
+    sandbox.pravo("apply --auto-approve --invoke two").exits(0);
+    prints(sandbox.pravo("plan"), "Actions: 1 to invoke.");
+
+    rewrite(&sandbox, &code("2").replace("two, three]", "two]"));
+    sandbox.pravo("plan --detailed-exitcode").exits(0);
+}
+
 #[test]
 fn what_cannot_be_invoked_is_refused_by_the_plan() {
     let Some(sandbox) = fixture("framework", LOGGING, &triggering("1", "a.id")) else {

@@ -205,6 +205,19 @@ fn the_second_interrupt_cancels_a_create_and_the_next_plan_asks() {
 }
 
 #[test]
+fn one_termination_signal_cancels_a_slow_create() {
+    let Some((sandbox, mut apply)) = waiting() else {
+        return;
+    };
+    interrupt("TERM", &mut apply);
+    Ran::from(apply.wait_with_output().unwrap())
+        .exits(1)
+        .says(&["Gave up: context canceled"]);
+    assert!(!has_remains(&sandbox));
+    sandbox.pravo("plan").exits(1).says(&[UNCERTAIN]);
+}
+
+#[test]
 fn a_kill_after_a_termination_signal_leaves_the_create_in_doubt() {
     let Some((sandbox, mut apply)) = waiting() else {
         return;

@@ -3,6 +3,7 @@
 mod deletion_reasons;
 mod drift;
 mod html;
+mod input_files;
 mod passed_instances;
 mod provider_text;
 mod references;

@@ -19,9 +19,7 @@ fn a_failed_update_is_tried_again() {
     };
     root.apply();
     root.edit(r#""old", roles: []"#, r#""new", roles: ["no_such_group"]"#);
-    root.pravo("apply --auto-approve")
-        .exits(1)
-        .says(&["app: the service may have stored the new password although the update failed"]);
+    root.pravo("apply --auto-approve").exits(1);
     assert!(postgres.accepts("app", "old"));
 
     root.edit(r#"["no_such_group"]"#, "[]");

@@ -9,6 +9,7 @@ mod fidelity;
 mod files;
 mod grants;
 mod language;
+mod limits;
 mod mistakes;
 mod newer;
 mod outputs;

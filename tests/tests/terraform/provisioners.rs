@@ -220,6 +220,22 @@ fn a_triggered_replacement_tries_its_command_again() {
 }
 
 #[test]
+fn a_target_does_not_taint_an_object_that_has_a_destroy_time_command() {
+    let b =
+        "lifecycle { replace_triggered_by = [terraform_data.a] }".to_owned() + &on_destroy("down");
+    let project = Project::applied(&[("main.tf", &(data("a", "input = 1") + &data("b", &b)))]);
+    project.write("main.tf", data("a", "input = 2") + &data("b", &b));
+    project
+        .pravo("apply --auto-approve --target terraform_data.a")
+        .exits(0)
+        .says(&["a taint would skip the destroy-time provisioners"]);
+    project
+        .pravo("apply --auto-approve --replace terraform_data.b")
+        .exits(0);
+    assert_eq!(log(&project), "down");
+}
+
+#[test]
 fn mistakes_are_found_by_the_plan() {
     for (provisioner, error) in [
         (on_create("${self.nope}"), "has no attribute"),

@@ -108,7 +108,7 @@ fn a_module_named_data_moves_to_another_root_alone() {
 }
 
 #[test]
-fn a_trigger_taints_only_what_is_selected_and_untaint_keeps_that() {
+fn a_trigger_taints_what_is_left_undone_and_untaint_keeps_that() {
     let with = |release: u8| {
         data("release", &format!("input = {release}"))
             + &data(
@@ -124,10 +124,9 @@ fn a_trigger_taints_only_what_is_selected_and_untaint_keeps_that() {
         .pravo("apply --auto-approve --target terraform_data.release")
         .exits(0)
         .says(&["fires for terraform_data.db"]);
-    project
-        .pravo("state untaint terraform_data.db")
-        .exits(1)
-        .says(&["is not tainted"]);
+    assert_eq!(project.changes(""), ["replace db"]);
+    project.pravo("state untaint terraform_data.db").exits(0);
+    assert_eq!(project.changes(""), [""; 0]);
 
     project.write("main.tf", with(3));
     project.pravo("apply --auto-approve").exits(1);

@@ -66,6 +66,8 @@ pub enum Reason {
     Retry,
     /// Its object goes with another one that the plan deletes, such as its container.
     Cascade,
+    /// An update of attributes that cannot be read back did not finish, so they are sent again.
+    Unconfirmed,
 }
 
 /// The change of one resource, as it is shown.

@@ -27,6 +27,23 @@ pub const PLACEHOLDER: &str = "placeholder";
 /// How many names each type has. They are few, so that they are often used again.
 pub const NAMES: u32 = 3;
 
+/// No read shows a password that starts with this.
+const HIDDEN: &str = "hidden-";
+
+pub fn hidden_password(number: u8) -> String {
+    format!("{HIDDEN}{number}")
+}
+
+/// An object as a read shows it. In place of a hidden password, it has the `known` one.
+pub fn as_shown(object: Value, known: &Value) -> Value {
+    let password = object.attribute("password").as_str();
+    if password.is_some_and(|password| password.starts_with(HIDDEN)) {
+        with(&object, "password", known.attribute("password").clone())
+    } else {
+        object
+    }
+}
+
 pub fn object_name(kind: Type, number: u32) -> String {
     format!("{}-{}", kind.name(), char::from(b'a' + number as u8))
 }

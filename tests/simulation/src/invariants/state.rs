@@ -6,7 +6,7 @@ use pravo_model::plan::{Action, ResourceChange};
 use pravo_model::{Address, Value};
 
 use super::{Checked, Invariant, Violation};
-use crate::cloud::{Cloud, Locator, Owner, SECRET};
+use crate::cloud::{Cloud, Locator, Owner, SECRET, hidden_password};
 use crate::log::transcript::Show as _;
 use crate::project::{Id, Password, Project};
 use crate::store::inventory::Inventory;
@@ -104,6 +104,7 @@ fn difference(project: &Project, inventory: &Inventory, cloud: &Cloud, id: Id) -
     let password = match resource.password {
         Password::Unset => Some(Value::Null),
         Password::Ignored => None,
+        Password::Hidden(number) => Some(hidden_password(number).into()),
         Password::CopyOf(source) => {
             object_of(source).map(|source| source.value.attribute("password").clone())
         }

@@ -46,6 +46,7 @@ pub enum Handover {
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Setting {
+    Password(Password),
     Name(String),
     Size(i64),
     Note(Note),
@@ -280,6 +281,7 @@ impl Resource {
             Setting::PreventDestroy(on) => {
                 Setting::PreventDestroy(replace(&mut self.prevent_destroy, on))
             }
+            Setting::Password(password) => Setting::Password(replace(&mut self.password, password)),
             Setting::ReplaceTriggeredBy(source) => {
                 Setting::ReplaceTriggeredBy(replace(&mut self.replace_triggered_by, source))
             }

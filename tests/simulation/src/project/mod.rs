@@ -50,6 +50,8 @@ pub enum Password {
     Ignored,
     /// A reference to the ignored password of another resource.
     CopyOf(Id),
+    /// One of several passwords that the cloud accepts but never shows.
+    Hidden(u8),
 }
 
 /// How a resource refers to its parent.

@@ -20,7 +20,9 @@ use pravo_model::specification::{
 use pravo_model::{Address, Dependencies, Path, Value};
 
 use crate::cloud::types::Type;
-use crate::cloud::{ALIAS, FOREIGN_ACCOUNT, FOREIGN_REGION, PLACEHOLDER, token, with};
+use crate::cloud::{
+    ALIAS, FOREIGN_ACCOUNT, FOREIGN_REGION, PLACEHOLDER, hidden_password, token, with,
+};
 use crate::project::{
     self, Aim, Home, Id, Link, Login, Note, Password, Project, Resource, address, instance_address,
 };
@@ -247,6 +249,7 @@ impl ProjectConversation {
         match resource.password {
             Password::Unset => {}
             Password::Ignored => draft.set("password", PLACEHOLDER),
+            Password::Hidden(number) => draft.set("password", hidden_password(number)),
             Password::CopyOf(source) => {
                 let source = &project.resources[&source].address;
                 self.refer(&mut draft, "password", source, "password");

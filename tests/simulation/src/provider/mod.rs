@@ -19,7 +19,7 @@ use pravo_model::settings::{Connection, SettingClasses};
 use pravo_model::{Location, Path, Value, json};
 
 use crate::cloud::types::{DEFAULT_TIER, Type};
-use crate::cloud::{Locator, Owner, Refusal, token, with};
+use crate::cloud::{Locator, Owner, Refusal, as_shown, token, with};
 use crate::history::Fault;
 use crate::invariants::Invariant;
 use crate::invariants::writes::Write;
@@ -168,7 +168,7 @@ impl Client {
                 found.as_ref().map(Option::is_some)
             )
         });
-        reply(found.map(|found| object(kind, found.unwrap_or_default(), value)))
+        reply(found.map(|found| object(kind, as_shown(found.unwrap_or_default(), value), value)))
     }
 
     fn issue_token(&self, source: &str, config: &Value) -> Result<Value, Refusal> {

@@ -52,7 +52,7 @@ fn resource(kind: Type) -> ResourceSchema {
         ("parent", optional(text())),
         ("size", required(ValueType::Number)),
         ("note", optional(text())),
-        ("password", optional(text())),
+        ("password", sensitive(optional(text()))),
         ("tier", tier(text())),
         ("id", computed(text())),
         ("place", computed(text())),

@@ -10,6 +10,7 @@ mod regressions;
 mod renames;
 mod same_object;
 mod script;
+mod unfinished;
 
 use std::ops::Range;
 

@@ -119,6 +119,9 @@ impl History<'_> {
         } else {
             pravo.run(&format!("apply --auto-approve{targets}"));
         }
+        if !targets.is_empty() {
+            pravo.drop_postponed_replacements();
+        }
         let found = pravo.applied(step);
         compare::results(&found, &result);
         // With targets, the peer's unselected objects depend on the new instances of a block too,

@@ -85,6 +85,16 @@ impl Pravo {
         }
     }
 
+    /// Only pravo remembers a triggered replacement that the targets have left out.
+    pub fn drop_postponed_replacements(&self) {
+        let state = self.document("show --json");
+        for record in list(&state["resources"]).filter(|record| record["status"] == "tainted") {
+            let mut command = self.directory.sandbox.command("state untaint");
+            let output = command.arg(string(&record["address"])).output().unwrap();
+            Ran::from(output).exits(0);
+        }
+    }
+
     /// The order of its latest plan.
     pub fn order(&self) -> Order {
         // The steps are in the sealed part of the file.

@@ -13,6 +13,7 @@ mod rehearsal;
 mod replacements;
 mod start;
 mod suspects;
+mod taints;
 
 use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
 use std::convert::Infallible;
@@ -28,6 +29,7 @@ use tokio::task::JoinSet;
 
 use self::finish::UncommittedStep;
 pub(super) use self::recheck::VerifiedRecords;
+use self::taints::TriggerTaints;
 use super::deleters::DeletionProviders;
 use super::group_commit::CommitHold;
 use super::overlay::StateOverlay;
@@ -103,6 +105,7 @@ pub(super) struct Applier<'a> {
     /// end has seen all results that it can get without them.
     retirements: Vec<StepId>,
     skipped: HashSet<Address>,
+    taints: TriggerTaints,
     /// See [`Ledger::input_files`].
     input_files: Vec<(Address, String)>,
     /// The files that components have read to plan the finished steps.
@@ -258,6 +261,7 @@ impl<'a> Applier<'a> {
             checked: HashSet::new(),
             retirements: Vec::new(),
             skipped: HashSet::new(),
+            taints: TriggerTaints::default(),
             input_files: Vec::new(),
             file_lists: FileLists::default(),
             listed_files: FileLists::default(),
@@ -302,6 +306,8 @@ impl<'a> Applier<'a> {
             }
         }
         self.skip_the_rest();
+        let withdrawn = self.withdraw_taints().await;
+        self.applied.errors.extend(withdrawn.err());
 
         for amended in [
             self.withdraw_skipped().await,
@@ -338,6 +344,9 @@ impl<'a> Applier<'a> {
                 head.status = record.head.status;
                 if record.head.is_marked() {
                     head.last_read = record.head.last_read;
+                }
+                if record.has_unconfirmed_attributes() {
+                    head.fingerprint = None;
                 }
             }
             changes.push(Change::Head(address, head.into()));

@@ -17,6 +17,7 @@ mod provision;
 mod replan;
 mod same_object;
 mod unconfirmed;
+mod unfinished;
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::{Arc, Mutex};
@@ -109,8 +110,11 @@ pub(super) struct StepJob {
     /// The other steps that were not yet done when this one started.
     pub(super) concurrent: OpenSteps,
     pub(super) has_dependents: bool,
-    /// Changes that are committed together with a successful result.
+    /// These taint the resources that the step's change replaces. They are committed with the
+    /// intent, and again with a successful result in case another step has overwritten them.
     pub(super) taints: Vec<Change>,
+    /// For an action, the records in which it is pending.
+    pub(super) waiting_records: Vec<Record>,
     /// They run after a create, or before a deletion.
     pub(super) provisioners: Vec<Provisioner>,
 }
@@ -143,6 +147,8 @@ pub(super) struct StepResult {
     pub(super) files: Option<InputFiles>,
     /// The key of the object that a create deposed.
     pub(super) deposed: Option<String>,
+    /// Whether the provider was called, and may have made the change.
+    pub(super) may_have_changed: bool,
     pub(super) began: Instant,
     pub(super) diagnostics: Vec<Diagnostic>,
     /// Set if the step has succeeded, but its result may not be durable yet.
@@ -212,6 +218,7 @@ pub(super) async fn run(
         produced: None,
         files: None,
         deposed: None,
+        may_have_changed: false,
         began: Instant::now(),
         diagnostics: Vec::new(),
         queued: None,
@@ -310,7 +317,7 @@ impl<'a> RunningStep<'a> {
     async fn begin(
         &mut self,
         provider: &RunningProvider,
-        intent: Vec<Change>,
+        mut intent: Vec<Change>,
         undo: Vec<Change>,
     ) -> Result<bool, Failed> {
         self.permit = None;
@@ -320,6 +327,9 @@ impl<'a> RunningStep<'a> {
         {
             self.serial = Arc::clone(serial).acquire_owned().await.ok();
         }
+
+        // After a kill, no plan could tell whether a trigger has changed.
+        intent.extend(self.job.taints.iter().cloned());
         self.turn = self
             .context
             .turns
@@ -339,7 +349,14 @@ impl<'a> RunningStep<'a> {
             .writer
             .calling(&self.step_result.address)
             .map_err(|error| self.fail_unwritten(&error))?;
+        self.step_result.may_have_changed = true;
         Ok(true)
+    }
+
+    /// Notes that the provider has reported a failure and has not made the change. That is not
+    /// believed of a provider that was told to stop, which may only have stopped waiting.
+    fn note_no_change(&mut self) {
+        self.step_result.may_have_changed = self.context.operations.are_cancelled();
     }
 
     /// Ends the step's turn, if it has one, and waits until its result is durable.

@@ -15,6 +15,7 @@ use crate::bodies::ignore_changes::ignored_differences;
 use crate::engine::Engine;
 use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
+use crate::records::unfinished::UnfinishedWork;
 use crate::records::{self, LoadRecords};
 use crate::run::failure::Failure;
 use crate::secrets::marks;
@@ -22,7 +23,7 @@ use crate::secrets::marks;
 /// A record as it leaves pravo.
 #[doc(hidden)]
 pub struct Exported {
-    /// Its objects have no location.
+    /// Its objects have no location and no unfinished work.
     pub record: Record,
     /// Its resource in the specification. That has another address if a move has not been applied
     /// yet.
@@ -37,7 +38,12 @@ impl Exported {
     }
 
     fn new(mut record: records::Record, body: Option<bodies::Body>) -> Self {
+        // The other program must get nothing but the provider's own private bytes.
         record.relocate(None);
+        let deposed = record.deposed.iter_mut().map(|old| &mut old.object);
+        for object in record.object.iter_mut().chain(deposed) {
+            object.handle.set_unfinished(UnfinishedWork::default());
+        }
         Self {
             body: body.map(Body::from),
             record: record.into(),

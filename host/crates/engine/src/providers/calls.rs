@@ -242,6 +242,7 @@ impl ProviderCalls<'_> {
 
         // Only a read can confirm another login.
         let mut converted = admitted.object(moved);
+        converted.handle.keep_unfinished(&object.handle);
         if is_same_provider && self.login_change(&object.handle).is_some() {
             converted.handle.relocate(object.handle.location());
         }
@@ -380,9 +381,10 @@ impl ProviderCalls<'_> {
         object: CurrentObject,
         admitted: &AdmittedObject,
     ) -> Result<CurrentObject, Failed> {
-        let may_be_gone = self.provider.site.check_deletion(&object.handle);
+        let CurrentObject { value, handle } = object;
+        let may_be_gone = self.provider.site.check_deletion(&handle);
         let object = provider::CurrentObject {
-            value: object.value,
+            value,
             private: admitted.private.clone(),
         };
         let called = self
@@ -395,7 +397,10 @@ impl ProviderCalls<'_> {
         if read.value.is_null() {
             may_be_gone.map_err(|mismatch| self.fail(mismatch.about(self.subject.address())))?;
         }
-        Ok(admitted.object(read))
+
+        let mut found = admitted.object(read);
+        found.handle.keep_unfinished(&handle);
+        Ok(found)
     }
 
     /// Reads a stored object. Returns its recorded value in the current schema, and the current
@@ -470,6 +475,7 @@ impl ProviderCalls<'_> {
         }
 
         let complete = self.subject.shape().complete(config);
+        self.check_storable(&complete)?;
         let validation = ValidationKey::of(self.subject, &complete);
         if self.provider.repeats.has_passed(&validation) {
             return Ok(complete);
@@ -599,6 +605,7 @@ impl ProviderCalls<'_> {
             ));
         }
         if problems.is_empty() {
+            self.check_storable(&planned.planned)?;
             Ok(planned)
         } else {
             Err(self.bug(
@@ -606,6 +613,13 @@ impl ProviderCalls<'_> {
                 &problems,
             ))
         }
+    }
+
+    /// Refuses a body or a planned object that the state could not store after the change.
+    fn check_storable(&mut self, object: &Value) -> Result<(), Failed> {
+        self.subject
+            .check_storable(object)
+            .map_err(|error| self.fail(error))
     }
 
     /// Sends one plan request to the provider, unless the reply to an equal request can be reused.

@@ -9,6 +9,7 @@
 //! | Which calls are made about one resource, and how are the responses checked? | `calls` |
 //! | Which changes need `--adopt` or `--force-conflicts`? | `consent` |
 //! | Which differences between a record and its object are drift? | `drift` |
+//! | Which attributes may a read miss after an update that did not finish? | `unconfirmed` |
 //! | Is a body still what the plan knew? | `known_config` |
 //! | When do several reads or plans share one call? | `batching` |
 //! | How are provider functions called and cached? | `functions` |
@@ -30,3 +31,4 @@ mod repeats;
 pub(crate) mod resemblance;
 pub(crate) mod services;
 pub(crate) mod subject;
+pub(crate) mod unconfirmed;

@@ -1,6 +1,7 @@
 //! A resource, data source or ephemeral together with its schema, which every provider call about
 //! it needs.
 
+mod limits;
 mod overrides;
 mod secrets;
 mod stored;

@@ -319,6 +319,7 @@ impl AdmittedObject {
         Handle {
             location: self.location.clone().map(Box::new),
             private,
+            unfinished: None,
         }
     }
 

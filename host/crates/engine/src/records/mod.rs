@@ -12,6 +12,7 @@
 //! | Where was an imported state's provider pointed? | `imported` |
 //! | What has Terraform changed in a synced state? | `foreign_changes` |
 //! | Which of its values are hidden? | `marks`, and `later_marks` for its history |
+//! | What has an apply left undone on its object? | `unfinished` |
 //! | Was a record changed by a step, or only refreshed? | `ledger` |
 //! | Which Git commit has an apply applied? | `commits` |
 //! | Was it protected when it last had a body? | `guards` |
@@ -37,6 +38,7 @@ pub(crate) mod renewal;
 pub(crate) mod seen;
 pub(crate) mod settings;
 mod stored;
+pub(crate) mod unfinished;
 pub(crate) mod untyped;
 pub(crate) mod write_only;
 
@@ -45,4 +47,4 @@ pub(crate) use self::record::{
     CurrentObject, Deposed, Handle, Head, Intent, LastRead, Object, Record,
 };
 pub(crate) use self::stored::LoadRecords;
-pub use self::stored::{may_have_affected, restored_head, shown_read_time};
+pub use self::stored::{keep_unfinished_work, may_have_affected, restored_head, shown_read_time};

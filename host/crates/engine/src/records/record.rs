@@ -1,6 +1,7 @@
 //! Records as the engine works with them. [`super::stored`] converts them to and from the released
 //! types of `pravo_model::state`, which document the fields that both have.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pravo_model::dependencies::Parts;
@@ -9,6 +10,8 @@ use pravo_model::specification::Kind;
 use pravo_model::state::{self, Fingerprint, IntentAction, Status, Timestamp, TransactionId};
 use pravo_model::{Address, Dependencies, Location, Path, Value};
 use serde::{Deserialize, Serialize};
+
+use super::unfinished::UnfinishedWork;
 
 /// Everything that the state holds about one resource or data source.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,7 +77,7 @@ pub(crate) struct CurrentObject {
     pub(crate) handle: Handle,
 }
 
-/// What is needed to reach an object, apart from its attributes.
+/// What is needed to reach an object and to go on working on it, apart from its attributes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(into = "Vec<u8>", try_from = "Vec<u8>")]
 pub(crate) struct Handle {
@@ -83,6 +86,8 @@ pub(crate) struct Handle {
     pub(super) location: Option<Box<Location>>,
     /// The provider's own bytes. Only [`super::location::ProviderSite::admit`] hands them out.
     pub(super) private: Vec<u8>,
+    /// `None` instead of empty work, which is what almost every object has.
+    pub(super) unfinished: Option<Box<UnfinishedWork>>,
 }
 
 /// A previous object that a replacement has not deleted yet.
@@ -132,6 +137,13 @@ impl Record {
         self.object
             .as_ref()
             .is_some_and(|object| object.handle.location.is_none())
+    }
+
+    /// Whether an unfinished update has left attributes of the current object in doubt.
+    pub(crate) fn has_unconfirmed_attributes(&self) -> bool {
+        self.object
+            .as_ref()
+            .is_some_and(|object| !object.handle.unfinished().unconfirmed.is_empty())
     }
 
     /// Sets the location of all its objects. Without one, they are admitted anywhere.
@@ -265,6 +277,7 @@ impl Handle {
         Self {
             location: None,
             private,
+            unfinished: None,
         }
     }
 
@@ -274,6 +287,25 @@ impl Handle {
 
     pub(crate) fn relocate(&mut self, location: Option<&Location>) {
         self.location = location.cloned().map(Box::new);
+    }
+
+    /// What an apply has left undone on the object.
+    pub(crate) fn unfinished(&self) -> &UnfinishedWork {
+        static NOTHING: UnfinishedWork = UnfinishedWork {
+            unconfirmed: BTreeSet::new(),
+            actions: Vec::new(),
+        };
+        self.unfinished.as_deref().unwrap_or(&NOTHING)
+    }
+
+    pub(crate) fn set_unfinished(&mut self, work: UnfinishedWork) {
+        self.unfinished = (!work.is_empty()).then(|| Box::new(work));
+    }
+
+    /// Takes over the unfinished work of an `earlier` handle of the same object. A provider knows
+    /// nothing of that work, so the handles that are built from its replies lack it.
+    pub(crate) fn keep_unfinished(&mut self, earlier: &Self) {
+        self.unfinished.clone_from(&earlier.unfinished);
     }
 
     /// The identity that one of Terraform's providers has given the object.
@@ -286,6 +318,7 @@ impl Handle {
         Self {
             location: self.location.clone(),
             private: Private::decode(&self.private).bytes,
+            unfinished: self.unfinished.clone(),
         }
     }
 

@@ -1,18 +1,30 @@
 //! Converts records to and from the released types that states and plan files hold.
 //!
 //! Those types cannot gain fields, so two facts are stored inside others, and only this module
-//! knows how: an object's location precedes its provider's private bytes, and the first few
-//! milliseconds of 1970 stand for the cases of [`LastRead`] that have no time.
+//! knows how: an object's location and its unfinished work precede its provider's private bytes,
+//! and the first few milliseconds of 1970 stand for the cases of [`LastRead`] that have no time.
 
-use pravo_model::Address;
 use pravo_model::specification::Kind;
 use pravo_model::state::{self, StateError, StateErrorKind, StateView, Timestamp, TransactionId};
+use pravo_model::{Address, Location};
+use serde::{Deserialize, Serialize};
 
 use super::record::{Deposed, Handle, Head, HistoryEntry, Intent, LastRead, Object, Record};
+use super::unfinished::UnfinishedWork;
 
 /// Starts a location. The version follows, then one line of JSON, and then the provider's bytes.
 const LOCATION: &[u8] = b"\0pravo location ";
 const VERSION: &[u8] = b"1\0";
+/// Written only for an object with unfinished work. Earlier releases would drop that work, so they
+/// have to refuse the record.
+const VERSION_2: &[u8] = b"2\0";
+
+/// The line of JSON in version 2.
+#[derive(Serialize, Deserialize)]
+struct LocationAndWork {
+    location: Option<Box<Location>>,
+    unfinished: UnfinishedWork,
+}
 
 const NEVER: Timestamp = Timestamp(0);
 const UNVERIFIED: Timestamp = Timestamp(1);
@@ -99,6 +111,15 @@ impl Handle {
     /// The bytes that the state stores for this handle: the location, if there is one, and then the
     /// provider's own bytes.
     pub(crate) fn encode(&self) -> Vec<u8> {
+        if self.unfinished.is_some() {
+            let line = LocationAndWork {
+                location: self.location.clone(),
+                unfinished: self.unfinished().clone(),
+            };
+            let line = serde_json::to_vec(&line).unwrap_or_default();
+            return [LOCATION, VERSION_2, &line, b"\n", &self.private].concat();
+        }
+
         // A provider's own bytes must not be mistaken for a location.
         if self.location.is_none() && !self.private.starts_with(LOCATION) {
             return self.private.clone();
@@ -122,11 +143,17 @@ impl TryFrom<Vec<u8>> for Handle {
             return Ok(Self::unlocated(stored));
         };
         let parse = || {
-            let mut parts = rest.strip_prefix(VERSION)?.splitn(2, |byte| *byte == b'\n');
-            Some(Self {
-                location: serde_json::from_slice(parts.next()?).ok()?,
-                private: parts.next()?.to_vec(),
-            })
+            let mut parts = rest.splitn(2, |byte| *byte == b'\n');
+            let line = parts.next()?;
+            let mut handle = Self::unlocated(parts.next()?.to_vec());
+            if let Some(json) = line.strip_prefix(VERSION_2) {
+                let decoded: LocationAndWork = serde_json::from_slice(json).ok()?;
+                handle.location = decoded.location;
+                handle.set_unfinished(decoded.unfinished);
+            } else {
+                handle.location = serde_json::from_slice(line.strip_prefix(VERSION)?).ok()?;
+            }
+            Some(handle)
         };
         parse().ok_or(UnreadableLocation)
     }
@@ -157,6 +184,27 @@ pub fn shown_read_time(head: &state::Head) -> Timestamp {
     } else {
         head.read_at
     }
+}
+
+/// Carries the unfinished work of the record `old` over to `new`, which another program has written
+/// for the same object.
+///
+/// # Errors
+/// If the private bytes of either record are damaged.
+pub fn keep_unfinished_work(
+    old: &state::Record,
+    new: &mut state::Record,
+) -> Result<(), StateError> {
+    let (Some(old_object), Some(new_object)) = (&old.object, &mut new.object) else {
+        return Ok(());
+    };
+    let decode = |object: &state::Object| {
+        Handle::try_from(object.private.clone()).map_err(|error| error.at(&old.address))
+    };
+    let mut handle = decode(new_object)?;
+    handle.keep_unfinished(&decode(old_object)?);
+    new_object.private = handle.encode();
+    Ok(())
 }
 
 /// The head of a record from a backup. Anything may have happened to its object since.
@@ -323,12 +371,24 @@ mod tests {
     }
 
     #[test]
+    fn unfinished_work_is_read_and_written() {
+        let fixture = include_bytes!("../../../../../tests/fixtures/format-2.location");
+        let handle = Handle::try_from(fixture.to_vec()).unwrap();
+        let work = handle.unfinished();
+        assert_eq!(work.unconfirmed.first().unwrap().to_string(), "password");
+        assert_eq!(work.actions[0].action.as_str(), "restart");
+        assert_eq!(handle.private, b"own");
+        assert_eq!(handle.encode(), fixture);
+    }
+
+    #[test]
     fn a_location_that_cannot_be_read_is_refused() {
         for rest in [
             "1\0{\"address\":3}\nown",
             "1\0{}",
             "1\0{\nown",
             "2\0{}\nown",
+            "3\0{}\nown",
         ] {
             let stored = [LOCATION, rest.as_bytes()].concat();
             assert_eq!(Handle::try_from(stored), Err(UnreadableLocation), "{rest}");

@@ -52,4 +52,5 @@ mod skipping;
 mod suspects;
 mod synced;
 mod triggers;
+mod unconfirmed;
 pub(crate) mod whole;

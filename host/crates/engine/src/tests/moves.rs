@@ -6,7 +6,7 @@ use pravo_model::state::StateView;
 use super::bench::Bench;
 use super::scripted::{Struct, address, span, thing};
 
-fn from(old: &str, group: bool, body: Struct) -> Struct {
+pub(super) fn from(old: &str, group: bool, body: Struct) -> Struct {
     let from = Move {
         from: address(old),
         group,

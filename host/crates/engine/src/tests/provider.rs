@@ -107,6 +107,10 @@ pub(super) struct World {
     /// The hash of the files that a resource with a `note` reads.
     pub(super) files: Option<[u8; 32]>,
     pub(super) is_terraform: bool,
+    /// The attributes that a read cannot see, so that it repeats what it was given.
+    pub(super) unreadable: Vec<&'static str>,
+    /// Further attributes whose change forces a replacement.
+    pub(super) immutable: Vec<&'static str>,
     /// Whether things have the attribute `region`.
     has_regions: bool,
 }
@@ -294,12 +298,17 @@ impl Fakes {
                 .cloned()
         };
         let world = self.0.lock().unwrap();
-        let value = world
+        let mut value = world
             .objects
             .get(&id)
             .cloned()
             .or_else(|| if id == "?" { by_name(&world) } else { None })
             .unwrap_or_default();
+        if !value.is_null() {
+            for name in &world.unreadable {
+                value = set(&value, name, object.value.attribute(name).clone());
+            }
+        }
         Ok(Reply::of(CurrentObject {
             value,
             private: object.private.clone(),
@@ -346,6 +355,7 @@ impl Fakes {
         let requires_replace = name
             .into_iter()
             .chain(["size"])
+            .chain(self.0.lock().unwrap().immutable.clone())
             .map(Path::attribute)
             .collect();
         Ok(Reply::of(PlannedObject {

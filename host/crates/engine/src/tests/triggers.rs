@@ -61,10 +61,41 @@ async fn the_replacement_is_due_once_the_source_has_changed_and_not_before() {
     bench.options.targets = vec![address("config")];
     bench.applied().await;
     bench.options.targets.clear();
-    assert_eq!(bench.applied().await, "+0 ~0 -0 =0", "it was not targeted");
+    assert_eq!(bench.applied().await, "+1 ~0 -1 =0", "it was only put off");
 
     let mut bench = triggered_by(Path::root()).await;
     bench.fault("update config", Fault::Reject);
+    bench.apply().await.unwrap();
+    bench.script.set("config", thing().with("name", "config"));
+    assert_eq!(bench.applied().await, "+0 ~0 -0 =0");
+}
+
+#[tokio::test]
+async fn an_update_that_is_killed_or_fails_after_its_effect_still_fires() {
+    for fault in [Fault::Crash, Fault::Partial] {
+        let mut bench = triggered_by(Path::root()).await;
+        bench.fault("update config", fault.clone());
+        bench.apply().await.unwrap();
+        bench.no_faults();
+        assert_eq!(bench.applied().await, "+1 ~0 -1 =0", "{fault:?}");
+        assert_eq!(bench.applied().await, "+0 ~0 -0 =0");
+    }
+}
+
+#[tokio::test]
+async fn a_replacement_that_is_killed_still_fires_and_a_rejected_one_does_not() {
+    let resized = || thing().with("name", "config").with("size", 2);
+    let mut bench = triggered_by(Path::root()).await;
+    bench.script.set("config", resized());
+    bench.fault("create config", Fault::Crash);
+    bench.apply().await.unwrap();
+    bench.no_faults();
+    bench.options.retry = vec![address("config")];
+    assert!(bench.planned().await.contains(&"+/- server".to_owned()));
+
+    let mut bench = triggered_by(Path::root()).await;
+    bench.script.set("config", resized());
+    bench.fault("create config", Fault::Reject);
     bench.apply().await.unwrap();
     bench.script.set("config", thing().with("name", "config"));
     assert_eq!(bench.applied().await, "+0 ~0 -0 =0");

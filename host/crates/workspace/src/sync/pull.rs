@@ -118,6 +118,10 @@ pub(super) fn pull(
         .collect();
     let mut mirror = Mirror::new(&tfstate.records);
     let mut instances = HashSet::new();
+    let earlier_addresses: HashMap<Digest, &Address> = taken
+        .iter()
+        .filter_map(|address| Some((Digest::of_object(records.get(address)?), address)))
+        .collect();
     for address in &taken {
         let Some(entry) = snapshot.document.entries.get(address) else {
             snapshot.base.entries.remove(address);
@@ -149,6 +153,19 @@ pub(super) fn pull(
             .base
             .entries
             .insert(address.clone(), AgreedDigests::new(Some(entry), &record));
+
+        // Terraform knows nothing of the work that pravo has left unfinished on an object, and may
+        // have moved that object.
+        let object = Digest::of_object(&record);
+        let earlier = match records.get(address) {
+            Some(old) if Digest::of_object(old) == object => Some(address),
+            _ => earlier_addresses.get(&object).copied(),
+        };
+        if let Some(earlier) = earlier
+            && let Some(stored) = view.record(earlier)?
+        {
+            pravo_engine::keep_unfinished_work(&stored, &mut record)?;
+        }
         pulled.changes.push(Change::Put(record.into()));
     }
 

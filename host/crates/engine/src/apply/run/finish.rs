@@ -166,13 +166,17 @@ impl Applier<'_> {
             record,
             produced,
             deposed,
+            may_have_changed,
             began,
             diagnostics,
             files,
             queued,
         } = finished;
-        self.busy.remove(&address);
-        self.schedule.wake(&address);
+        let target = self.schedule.task(step).map(|(_, target)| target);
+        for occupied in target.iter().flat_map(|target| target.occupied()) {
+            self.busy.remove(occupied);
+            self.schedule.wake(occupied);
+        }
         self.report_diagnostics(diagnostics);
 
         if let Some(record) = record {
@@ -193,13 +197,14 @@ impl Applier<'_> {
                 None => self.overlay.write(&address, record),
             }
         }
-        if self
-            .schedule
-            .task(step)
-            .is_some_and(|(_, target)| !target.replaces.is_empty())
-        {
-            // The step has tainted other records.
-            self.overlay.reopen();
+        if let Some(target) = target {
+            // The step may have written other records than its own.
+            if !target.replaces.is_empty() || !target.completes.is_empty() {
+                self.overlay.reopen();
+            }
+            if !may_have_changed && matches!(result, Err(Failed) | Ok(StepOutcome::NotStarted)) {
+                self.taints.release(step, target);
+            }
         }
 
         match (result, queued) {

@@ -1,16 +1,15 @@
 //! Starts jobs: ephemerals whose dependencies are done, function calls, and queued steps whose
 //! bodies are known.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::front_end::provisioner::Provisioner;
 use pravo_model::plan::Action;
-use pravo_model::state::{Change, Status};
 
 use super::{Applier, FinishedJob};
-use crate::apply::overlay::StateOverlay;
 use crate::apply::results::ProducedObject;
 use crate::apply::schedule::{StepId, StepState};
 use crate::apply::step::{self, StepJob};
@@ -19,7 +18,6 @@ use crate::bodies::Body;
 use crate::plan::{StepTarget, Work};
 use crate::providers::subject::Subject;
 use crate::providers::{functions, instances};
-use crate::records::Head;
 
 /// How many steps may be in progress for each concurrent provider call. While some write their
 /// intents and results, others are prepared.
@@ -184,26 +182,29 @@ impl Applier<'_> {
                 continue;
             };
 
-            let job = match work {
-                _ if self.busy.contains(&target.address) => {
-                    Err(NotStarted::Awaits(target.address.clone()))
-                }
-                Work::Delete
+            let busy = target
+                .occupied()
+                .find(|address| self.busy.contains(*address));
+            let job = match (busy, work) {
+                (Some(address), _) => Err(NotStarted::Awaits(address.clone())),
+                (None, Work::Delete)
                     if target.action == Action::CreateThenDelete
                         && self.checked.contains(&target.address) =>
                 {
                     self.retirements.push(step);
                     Err(NotStarted::Awaits(target.address.clone()))
                 }
-                Work::Delete | Work::DeleteDeposed(_) => self.deletion_job(step, work, target),
-                Work::Create | Work::Update | Work::Read | Work::Invoke => {
+                (None, Work::Delete | Work::DeleteDeposed(_)) => {
+                    self.deletion_job(step, work, target)
+                }
+                (None, Work::Create | Work::Update | Work::Read | Work::Invoke) => {
                     self.job_with_body(step, work, target)
                 }
             };
 
             match job {
                 Ok(job) => {
-                    self.busy.insert(target.address.clone());
+                    self.busy.extend(target.occupied().cloned());
                     self.schedule.set(step, StepState::Running);
                     let context = Arc::clone(&self.context);
                     let holds = self.holds.clone();
@@ -259,7 +260,14 @@ impl Applier<'_> {
                 .into());
         }
 
-        let taints = taints(&mut self.overlay, target)?;
+        let provider = provider.clone();
+        let taints = self.taints_of(step, target)?;
+        let mut waiting_records = Vec::new();
+        let waiting: BTreeSet<&Address> = target.completes.iter().map(|one| &one.0).collect();
+        for resource in waiting {
+            waiting_records.extend(self.overlay.get(resource)?);
+        }
+
         let pool = &self.context.pool;
         let record = self.overlay.get(&target.address)?;
         let subject = match work {
@@ -268,7 +276,7 @@ impl Applier<'_> {
                 .subject(pool, &body)?
                 .hiding_record(record.as_ref()),
         };
-        let slot = instances::slot(pool, provider);
+        let slot = instances::slot(pool, &provider);
         let fingerprints = provider.fingerprints(pool, &self.key, subject.shape(), &body);
 
         Ok(StepJob {
@@ -284,6 +292,7 @@ impl Applier<'_> {
             concurrent: self.schedule.open_besides(step),
             has_dependents: self.schedule.has_dependents(step),
             taints,
+            waiting_records,
             provisioners: match work {
                 Work::Create => self.rules.after_create(&target.address).to_vec(),
                 _ => Vec::new(),
@@ -340,6 +349,12 @@ impl Applier<'_> {
         }?;
         let subject = subject.hiding_record(record.as_ref());
         let replacing = self.replacing.get(&target.address).cloned();
+        // If the create did not follow, the next plan would see no replacement that could fire.
+        let taints = if target.action == Action::DeleteThenCreate {
+            self.taints_of(step, target)?
+        } else {
+            Vec::new()
+        };
 
         Ok(StepJob {
             step,
@@ -353,31 +368,9 @@ impl Applier<'_> {
             replacing,
             concurrent: self.schedule.open_besides(step),
             has_dependents: self.schedule.has_dependents(step),
-            taints: Vec::new(),
+            taints,
+            waiting_records: Vec::new(),
             provisioners,
         })
     }
-}
-
-/// Returns the changes that taint the resources which `target` replaces through
-/// `replace_triggered_by`. Once the target's own change is recorded, no later plan could detect the
-/// trigger.
-fn taints(overlay: &mut StateOverlay<'_>, target: &StepTarget) -> Result<Vec<Change>, Diagnostic> {
-    let mut taints = Vec::new();
-    for address in &target.replaces {
-        if let Some(record) = overlay
-            .get(address)?
-            .filter(|record| record.object.is_some() && record.head.status == Status::Ready)
-        {
-            taints.push(Change::Head(
-                address.clone(),
-                Head {
-                    status: Status::Tainted,
-                    ..record.head
-                }
-                .into(),
-            ));
-        }
-    }
-    Ok(taints)
 }

@@ -59,6 +59,9 @@ impl RunningStep<'_> {
         ) else {
             return Ok(());
         };
+        if record.has_unconfirmed_attributes() {
+            return Ok(());
+        }
 
         let subject = &self.job.subject;
         let handle = record

@@ -8,6 +8,7 @@ use pravo_model::state::{Change, Fingerprint, IntentAction, Status, Timestamp, T
 use pravo_model::{Path, Value};
 
 use super::call::ChangeOutcome;
+use super::unfinished::with_work;
 use super::{RunningStep, StepOutcome, UnrecordedObject};
 use crate::apply::results::ProducedObject;
 use crate::bodies::ignore_changes::ignore_changes;
@@ -16,8 +17,8 @@ use crate::diagnostics::{Failed, tolerate};
 use crate::objects::guard::NewObject;
 use crate::plan::Work;
 use crate::providers::calls::{PlanVerdict, ProviderCalls};
-use crate::providers::old_sdk;
 use crate::providers::pool::RunningProvider;
+use crate::providers::{old_sdk, unconfirmed};
 use crate::records::location::AdmittedObject;
 use crate::records::{CurrentObject, Handle, LastRead, recorded_marks};
 use crate::records::{Deposed, Head, Object, Record};
@@ -138,10 +139,11 @@ impl RunningStep<'_> {
         } else {
             Vec::new()
         };
-        let object = CurrentObject {
+        let mut object = CurrentObject {
             value: known_part(planned),
             handle: admitted.locate(private),
         };
+        object.handle.set_unfinished(self.work_after_create());
         self.job.subject.store(&object, &self.marks(planned)).ok()
     }
 
@@ -309,9 +311,10 @@ impl RunningStep<'_> {
         if failed && self.may_have_lost_object(object.as_ref(), &request.planned) {
             return Err(self.leave_cancelled());
         }
-        let Some(object) = object else {
+        let Some(mut object) = object else {
             return self.create_failed(creates_first).await;
         };
+        object.handle.set_unfinished(self.work_after_create());
         if failed && may_have_existed {
             self.leave_unconfirmed(base, &object).await?;
             return Err(Failed);
@@ -331,6 +334,7 @@ impl RunningStep<'_> {
             self.step_result.record = Some(Some(record.clone()));
             self.step_result.deposed = None;
         }
+        self.note_no_change();
         self.commit(self.rollback(creates_first)).await?;
         Err(Failed)
     }
@@ -353,25 +357,35 @@ impl RunningStep<'_> {
     pub(super) async fn record_object(
         &mut self,
         base: Record,
-        object: CurrentObject,
-        failed: bool,
+        mut object: CurrentObject,
+        mut failed: bool,
         operation: Operation,
         is_last: bool,
     ) -> Result<(), Failed> {
         let job = self.job;
         let sensitive = self.marks(&object.value);
-        let stored = match job.subject.store(&object, &sensitive) {
-            Ok(stored) => stored,
-            Err(diagnostic) => {
-                self.step_result.diagnostics.push(diagnostic);
-                return Err(Failed);
-            }
-        };
+        let mut stored = job.subject.store(&object, &sensitive);
+        // The object exists, so a part of its attributes is better than no record of it.
+        if stored.is_err()
+            && job.work != Work::Read
+            && let Err(error) = job.subject.check_storable(&object.value)
+        {
+            let detail = "The change was made, and the object is recorded without that attribute.";
+            self.step_result.diagnostics.push(error.with_detail(detail));
+            failed = true;
+            object.value = job.subject.storable_part(&object.value);
+            stored = job.subject.store(&object, &sensitive);
+        }
+        let stored = stored.map_err(|diagnostic| {
+            self.step_result.diagnostics.push(diagnostic);
+            Failed
+        })?;
+
         let mut record = Record {
             object: Some(stored),
             ..base
         };
-        if failed {
+        if failed || record.has_unconfirmed_attributes() {
             record.head.fingerprint = None;
         }
         record.head.last_read = self.last_read(&record, failed);
@@ -442,7 +456,9 @@ impl RunningStep<'_> {
             .pool
             .get(&job.slot, &mut self.step_result.diagnostics)
             .await?;
-        let prior = self.upgraded_object(&provider, object).await?;
+        let recorded = self.upgraded_object(&provider, object).await?;
+        let resends = &job.target.resends;
+        let prior = unconfirmed::with_stand_ins(job.subject.shape(), &recorded, resends);
         let Some(body) = job.body.as_deref() else {
             return Err(Failed);
         };
@@ -454,65 +470,76 @@ impl RunningStep<'_> {
         let ignored = *ignore_changes(
             job.subject.shape(),
             &body.meta.ignore_changes,
-            &prior,
+            &recorded,
             &config,
         ) != config;
         let mut base = self.new_record(body);
         base.head.status = record.head.status;
         base.head.fingerprint = self.fingerprint(ignored);
         if plan.verdict == PlanVerdict::NoOp {
-            return self.unchanged(base, object, prior).await;
+            return self.unchanged(base, object, recorded).await;
         }
 
         let admitted = self.admit(&provider, &plan.handle)?;
         self.claim_object(&prior, &plan)?;
         let guard = self.context.create_guard.as_ref();
-        if guard.is_some_and(|guard| guard.is_renamed(&prior, &plan.planned)) {
-            self.check_ownership(&provider, &prior, &plan.planned)
+        if guard.is_some_and(|guard| guard.is_renamed(&recorded, &plan.planned)) {
+            self.check_ownership(&provider, &recorded, &plan.planned)
                 .await?;
         }
         self.check_not_adopted(&provider, object).await?;
-        let opened = self.open_intent(IntentAction::Update, None, None);
-        if !self
-            .begin(&provider, vec![opened], vec![self.close_intent(None)])
-            .await?
-        {
-            return Ok(StepOutcome::NotStarted);
-        }
-
-        let id = job.subject.id(&prior);
         let request = ApplyRequest {
             prior,
             planned: plan.planned,
             config,
             private: admitted.private.clone(),
         };
+
+        // What a kill would leave undone is stored in the same commit as the intent.
+        let work = self.work_after_update(object.handle.unfinished(), &request);
+        let mut intent = vec![self.open_intent(IntentAction::Update, None, None)];
+        let mut undo = vec![self.close_intent(None)];
+        if work.if_uncertain != *object.handle.unfinished() {
+            let announced = with_work(record, work.if_uncertain.clone());
+            intent.push(Change::Put(announced.into()));
+            undo.push(Change::Put(record.clone().into()));
+        }
+        if !self.begin(&provider, intent, undo).await? {
+            return Ok(StepOutcome::NotStarted);
+        }
+
+        let id = job.subject.id(&recorded);
         let called = self
             .call(&provider, Operation::Update, id, &request, &admitted)
             .await;
         let (mut new, failed) = self.check_reply(&provider, called, &request.planned)?;
 
-        // Some providers return the planned values after a failure, whether or not they were
-        // applied.
-        let may_echo = failed
-            && (job.subject.behaviour().echoes_failed_update
-                || provider.has_legacy_types(&job.subject.type_name));
-        if may_echo {
-            self.warn_of_unconfirmed_secrets(&request);
-            new = new.map(|new| CurrentObject {
-                value: old_sdk::without_echo(&request.prior, &request.planned, new.value),
-                ..new
+        let mut unfinished = work.if_succeeded;
+        if failed {
+            new = new.map(|new| self.after_failure(&provider, &recorded, &request.planned, new));
+            let left = new.clone().unwrap_or_else(|| CurrentObject {
+                value: recorded.clone(),
+                handle: object.handle.clone(),
             });
+            let effect = self.may_have_taken_effect(&provider, &recorded, &request.planned, left);
+            if Box::pin(effect).await {
+                unfinished = work.if_uncertain;
+            } else {
+                unfinished = work.if_failed;
+                self.note_no_change();
+            }
         }
 
         match new {
-            Some(new) => self
-                .record_applied(&provider, &request, base, new, failed, Operation::Update)
-                .await
-                .map(|()| StepOutcome::Changed),
+            Some(mut new) => {
+                new.handle.set_unfinished(unfinished);
+                self.record_applied(&provider, &request, base, new, failed, Operation::Update)
+                    .await
+                    .map(|()| StepOutcome::Changed)
+            }
             None => {
                 // The record is kept, but no longer counts as matching its configuration.
-                let mut record = record.clone();
+                let mut record = with_work(record, unfinished);
                 record.head.fingerprint = None;
                 record.head.last_read = record.head.last_read.after_failure();
                 let changes = vec![Change::Put(record.clone().into()), self.close_intent(None)];
@@ -523,42 +550,24 @@ impl RunningStep<'_> {
         }
     }
 
-    /// Warns if a failed update was to change a secret.
-    ///
-    /// The record keeps the old secret, so the same code repeats the update. But the service may
-    /// have stored the new secret before the failure, and a read rarely reveals a secret. A plan of
-    /// the old code would then find nothing to revert.
-    fn warn_of_unconfirmed_secrets(&mut self, request: &ApplyRequest) {
-        let attributes = &self.job.subject.schema().block.attributes;
-        let changed_secrets: Vec<&str> = attributes
-            .iter()
-            .filter(|(name, attribute)| {
-                let planned = request.planned.attribute(name);
-                attribute.sensitive
-                    && !planned.is_unknown()
-                    && planned != request.prior.attribute(name)
-            })
-            .map(|(name, _)| name.as_str())
-            .collect();
-        if changed_secrets.is_empty() {
-            return;
+    /// Removes the values that say nothing about the object from the `result` of a failed update.
+    fn after_failure(
+        &self,
+        provider: &RunningProvider,
+        recorded: &Value,
+        planned: &Value,
+        mut result: CurrentObject,
+    ) -> CurrentObject {
+        // Some providers return the planned values whether or not they were applied, and others
+        // return the prior object that they were given.
+        let subject = &self.job.subject;
+        if subject.behaviour().echoes_failed_update || provider.has_legacy_types(&subject.type_name)
+        {
+            result.value = old_sdk::without_echo(recorded, planned, result.value);
         }
-
-        let summary = format!(
-            "{}: the service may have stored the new {} although the update failed",
-            self.step_result.address,
-            changed_secrets.join(" and ")
-        );
-        let warning = Diagnostic::warning("apply.unconfirmed_secret", summary)
-            .with_detail(
-                "Providers often cannot read a secret back, so if you revert your code now, the \
-                 next plan may show no change.",
-            )
-            .with_help(
-                "apply this value again once the error is fixed; to go back to the old value, \
-                 revert your code only after that",
-            );
-        self.step_result.diagnostics.push(warning);
+        result.value =
+            unconfirmed::without_stand_ins(result.value, recorded, &self.job.target.resends);
+        result
     }
 
     /// Handles an update that turned out to change nothing. Only the record's metadata is written.
@@ -576,6 +585,9 @@ impl RunningStep<'_> {
             }),
             ..base
         };
+        if record.has_unconfirmed_attributes() {
+            record.head.fingerprint = None;
+        }
         record.head.last_read = self.last_read(&record, false);
         self.commit(vec![Change::Put(record.clone().into())])
             .await?;

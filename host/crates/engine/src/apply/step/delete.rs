@@ -210,12 +210,14 @@ impl RunningStep<'_> {
             return Ok(StepOutcome::NotStarted);
         }
         if self.provision(&prior, &object.sensitive).await.is_err() {
+            self.step_result.may_have_changed = false;
             self.commit(vec![self.close_intent(key)]).await?;
             return Err(Failed);
         }
         // An interrupt during the provisioners saves the object, because its deletion has not
         // begun.
         if self.context.interrupt.level() > 0 {
+            self.step_result.may_have_changed = false;
             self.commit(vec![self.close_intent(key)]).await?;
             return Ok(StepOutcome::NotStarted);
         }
@@ -300,7 +302,10 @@ impl RunningStep<'_> {
             );
         }
         let stored = left.and_then(|left| self.job.subject.store(&left, &object.sensitive).ok());
-        let record = kept(stored.unwrap_or_else(|| object.clone()));
+        let mut stored = stored.unwrap_or_else(|| object.clone());
+        stored.handle.keep_unfinished(&object.handle);
+        let record = kept(stored);
+        self.note_no_change();
         self.commit(vec![
             self.close_intent(key),
             Change::Put(record.clone().into()),

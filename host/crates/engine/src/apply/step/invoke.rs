@@ -1,4 +1,5 @@
-//! The step that runs an action. An action has no record, so there is no intent either.
+//! The step that runs an action. An action has no record, so there is no intent either. One that
+//! follows a change is pending in the record of that resource until it has succeeded.
 
 use std::sync::Arc;
 
@@ -52,14 +53,22 @@ impl RunningStep<'_> {
                 .iter_mut()
                 .rfind(|diagnostic| diagnostic.is_error())
             {
-                error.help = format!(
-                    "pravo apply --invoke '{}' runs the action on its own",
-                    subject.address()
-                );
+                error.help = if self.job.waiting_records.is_empty() {
+                    format!(
+                        "pravo apply --invoke '{}' runs the action on its own",
+                        subject.address()
+                    )
+                } else {
+                    "the action stays pending, and the next apply runs it again".to_owned()
+                };
             }
             return Err(Failed);
         }
 
+        let completed = self.complete_action();
+        if !completed.is_empty() {
+            self.commit(completed).await?;
+        }
         observer.invocation(
             subject.address(),
             InvocationEvent::Completed {

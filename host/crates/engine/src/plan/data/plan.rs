@@ -10,7 +10,7 @@ use pravo_model::front_end::provisioner::Pin;
 use pravo_model::plan::{Action, PlanDocument, Reason};
 use pravo_model::policy::Policy;
 use pravo_model::provider::{ProviderBinding, Providers};
-use pravo_model::specification::{Demand, Input, Kind};
+use pravo_model::specification::{Demand, Input, Kind, Trigger};
 use pravo_model::state::{InstanceRecord, StateView, Timestamp};
 use pravo_model::{Address, Dependencies, Location, Path, Value};
 use serde::{Deserialize, Serialize};
@@ -667,7 +667,7 @@ pub(crate) struct StepTarget {
     #[serde(default)]
     pub(crate) is_provisional: bool,
     /// The resources that this change replaces through `replace_triggered_by`. They are tainted
-    /// together with its result.
+    /// together with its intent.
     #[serde(default)]
     pub(crate) replaces: Vec<Address>,
     /// The provisioners that run before its object is destroyed. A deletion needs no body, so
@@ -677,6 +677,12 @@ pub(crate) struct StepTarget {
     /// What only its old objects depend on. The record has these edges while any is deposed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) former_dependencies: Vec<Address>,
+    /// The unconfirmed attributes that an update sends although they have their recorded values.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) resends: Vec<Path>,
+    /// For an action, the resources in whose records it is pending until it has succeeded.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) completes: Vec<(Address, Trigger)>,
 }
 
 impl StepTarget {
@@ -684,6 +690,13 @@ impl StepTarget {
     /// deposed one.
     pub(crate) fn deletes(&self) -> bool {
         matches!(self.action, Action::Delete | Action::DeleteDeposed) || self.action.is_replace()
+    }
+
+    /// The addresses that its step needs for itself: its own, and those of the records in which an
+    /// action is pending.
+    pub(crate) fn occupied(&self) -> impl Iterator<Item = &Address> {
+        let waiting = self.completes.iter().map(|(resource, _)| resource);
+        std::iter::once(&self.address).chain(waiting)
     }
 
     /// Looks up the type of this target. `None` if its provider or type is no longer available.
@@ -743,6 +756,8 @@ impl StepTarget {
             replaces: Vec::new(),
             before_destroy: Vec::new(),
             former_dependencies: Vec::new(),
+            resends: Vec::new(),
+            completes: Vec::new(),
         }
     }
 }

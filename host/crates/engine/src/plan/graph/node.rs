@@ -223,6 +223,10 @@ pub(crate) struct VisitedNode {
     /// It was planned without its provider, which may yet fill in defaults.
     pub(crate) is_provisional: bool,
     pub(crate) triggers: Vec<(Trigger, Address)>,
+    /// The unconfirmed attributes that its update sends although they have their recorded values.
+    pub(crate) resends: Vec<Path>,
+    /// Whether its update does nothing else.
+    pub(crate) only_resends: bool,
 }
 
 impl VisitedNode {
@@ -265,6 +269,8 @@ impl VisitedNode {
             keeps_object: false,
             is_provisional: false,
             triggers: Vec::new(),
+            resends: Vec::new(),
+            only_resends: false,
         }
     }
 }

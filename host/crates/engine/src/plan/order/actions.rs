@@ -53,6 +53,7 @@ pub(crate) fn planned_actions(
     let mut replaced = dispatcher.triggers.fired(
         &draft.graph,
         |address| dispatcher.in_scope(address),
+        &dispatcher.block_rules,
         &mut draft.report.warnings,
     );
     let destroys = draft.graph.ids().any(|id| {
@@ -82,6 +83,7 @@ pub(crate) fn planned_actions(
                 },
                 sensitive: visited.sensitive_after.clone(),
                 is_provisional: visited.is_provisional,
+                resends: visited.resends.clone(),
                 replaces: replaced.remove(&node.address).unwrap_or_default(),
                 ..StepTarget::new(
                     &visited.subject,
@@ -175,6 +177,8 @@ fn deposed_deletion(node: NodeId, record: &Record, deposed: &Deposed) -> Planned
         replaces: Vec::new(),
         before_destroy: Vec::new(),
         former_dependencies: Vec::new(),
+        resends: Vec::new(),
+        completes: Vec::new(),
     };
     PlannedAction {
         node,

@@ -10,6 +10,7 @@ use pravo_model::{Path, Value};
 
 use super::decide::ProviderVisit;
 use super::deletion_settings;
+use super::resend::{self, Resend};
 use crate::bodies::Body;
 use crate::diagnostics::Failed;
 use crate::proposed::placeholder;
@@ -36,6 +37,8 @@ pub(crate) struct ResourceJob {
     /// own instance can no longer reach the object.
     pub(crate) rebinds: bool,
     pub(crate) consent: Consent,
+    /// Whether the body comes from the history, and not from the code.
+    pub(crate) is_undo: bool,
 }
 
 /// Where the prior object comes from.
@@ -71,6 +74,8 @@ pub(crate) struct ExaminedResource {
     pub(crate) ignored: bool,
     /// What happens to the old object in a replacement.
     pub(crate) disposal: Disposal,
+    /// Set if an unfinished update has left attributes of the object in doubt.
+    pub(crate) resend: Option<Resend>,
 }
 
 /// How an object leaves the state.
@@ -285,6 +290,11 @@ impl ResourceJob {
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Result<ExaminedResource, Failed> {
         let Some(slot) = &self.slot else {
+            let config = self.subject.shape().complete(&self.body.config);
+            if let Err(error) = self.subject.check_storable(&config) {
+                diagnostics.push(error);
+                return Err(Failed);
+            }
             return Ok(self.without_provider());
         };
         if let Some(record) = self
@@ -339,7 +349,7 @@ impl ResourceJob {
             replace: self.visit.replace,
             tainted: reason == Some(Reason::Tainted) && !prior.value.is_null(),
         };
-        let plan = calls.plan(&input).await?;
+        let mut plan = calls.plan(&input).await?;
         let shape = self.subject.shape();
         // A provider may find out only here that an object is due. A new forecast for a volatile
         // attribute does not make it so.
@@ -354,6 +364,14 @@ impl ResourceJob {
                 current,
                 ..ExaminedResource::default()
             });
+        }
+
+        // This future is large, and few resources need it.
+        let mut resend = None;
+        if !prior.handle.unfinished().unconfirmed.is_empty() {
+            let planning =
+                resend::add_to_plan(&mut calls, &input, &recorded.value, &mut plan, self.is_undo);
+            resend = Box::pin(planning).await;
         }
 
         let mut disposal = Disposal::Delete;
@@ -381,7 +399,7 @@ impl ResourceJob {
                 )
                 .is_some();
         Ok(ExaminedResource {
-            planned_from: if reads_files {
+            planned_from: if reads_files || resend.is_some() {
                 None
             } else {
                 input.digest(key, shape)
@@ -393,6 +411,7 @@ impl ResourceJob {
             files: plan.files.clone(),
             plan: Some(plan),
             disposal,
+            resend,
         })
     }
 

@@ -13,6 +13,7 @@ use super::examine::{
     DeletionJob, Disposal, ExaminedDeletion, ExaminedResource, PriorSource, ResourceJob,
 };
 use super::jobs::JobResult;
+use super::resend::Resend;
 use crate::bodies::Body;
 use crate::bodies::ignore_changes::ignored_differences;
 use crate::objects::is_same_object;
@@ -29,6 +30,7 @@ use crate::providers::pool::{ProviderPool, ProviderSlot};
 use crate::providers::resemblance::Resemblance;
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::plan_key;
+use crate::records::unfinished::UnfinishedWork;
 use crate::records::{CurrentObject, Handle, LastRead, marks_after_read, recorded_marks};
 use crate::records::{Head, Object, Record};
 use crate::secrets::marks;
@@ -106,6 +108,7 @@ impl Integrator<'_> {
             planned_from,
             ignored,
             disposal,
+            resend,
         } = examined;
         if matches!(source, PriorSource::Record | PriorSource::Converted(_)) {
             self.count_read(&visit);
@@ -208,7 +211,7 @@ impl Integrator<'_> {
         }
 
         // The object that the record is to hold before the first step.
-        let object = match (&disposal, &current) {
+        let mut object = match (&disposal, &current) {
             (Disposal::Keep, _) => None,
             (Disposal::DeleteAs(object), _) | (_, Some(object)) => {
                 encoded_object(&visited, object)?
@@ -234,6 +237,10 @@ impl Integrator<'_> {
                 }),
             },
         };
+
+        if let Some((resend, object)) = resend.as_ref().zip(object.as_mut()) {
+            take_resend(&mut visited, object, resend);
+        }
 
         // An object that is to be changed or replaced stays with the instance that created it until
         // then.
@@ -268,7 +275,11 @@ impl Integrator<'_> {
                 }
                 visited.write = self.record_write(record, rebound, object)
             }
-            Some(record) if current.is_some() || !matches!(disposal, Disposal::Delete) => {
+            Some(record)
+                if current.is_some()
+                    || resend.is_some()
+                    || !matches!(disposal, Disposal::Delete) =>
+            {
                 let read = Record {
                     create_before_destroy,
                     ..record.clone()
@@ -294,6 +305,10 @@ impl Integrator<'_> {
         }
         if reason.is_none() && record.is_some_and(|record| record.head.fingerprint.is_none()) {
             // A further round has only read it, which does not show that it matches its body.
+            self.node.fingerprint = None;
+        }
+        if visited.action == Action::NoOp && resend.is_some_and(|left| !left.unconfirmed.is_empty())
+        {
             self.node.fingerprint = None;
         }
         Ok(self.outcome(visited))
@@ -686,6 +701,20 @@ impl Integrator<'_> {
             new.head.status = Status::Ready;
         }
         RecordWrite::Put(Box::new(new))
+    }
+}
+
+/// Notes which attributes the update of `visited` sends again, and leaves only those marked in
+/// `object` that are still in doubt.
+fn take_resend(visited: &mut VisitedNode, object: &mut Object, resend: &Resend) {
+    object.handle.set_unfinished(UnfinishedWork {
+        unconfirmed: resend.unconfirmed.clone(),
+        actions: object.handle.unfinished().actions.clone(),
+    });
+    if !resend.attributes.is_empty() {
+        visited.reason = Some(Reason::Unconfirmed);
+        visited.resends.clone_from(&resend.attributes);
+        visited.only_resends = resend.is_only_change;
     }
 }
 

@@ -12,6 +12,7 @@
 //! | When is a data source answered from its record? | `reuse` |
 //! | When does its read wait for a deletion? | `late_reads` |
 //! | Why is a resource replaced along with another? | `triggers` |
+//! | What is sent again after an update that did not finish? | `resend` |
 //! | What do the rules of a block forget, refuse or run? | `block_rules` |
 //! | Which settings does a deletion use? | `deletion_settings` |
 //! | What is imported, or adopted after a kill? | `imports`, `interrupted` |
@@ -28,5 +29,6 @@ pub(super) mod interrupted;
 pub(super) mod jobs;
 pub(super) mod late_reads;
 pub(super) mod reads;
+pub(super) mod resend;
 pub(super) mod reuse;
 pub(super) mod triggers;

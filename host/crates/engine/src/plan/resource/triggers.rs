@@ -7,6 +7,7 @@ use pravo_model::Address;
 use pravo_model::front_end::ReplaceTrigger;
 use pravo_model::plan::Action;
 
+use super::block_rules::BlockRules;
 use crate::diagnostics::some_of;
 use crate::plan::graph::dependencies::PlanGraph;
 
@@ -29,12 +30,13 @@ impl ReplaceTriggers {
             .is_some_and(|triggers| triggers.iter().any(|trigger| fires(graph, trigger)))
     }
 
-    /// For each source that fires, the recorded resources in the scope that it replaces, whether or
-    /// not this round gets to them. Those outside the scope only get a warning.
+    /// For each source that fires, the recorded resources that it replaces, whether or not this
+    /// plan gets to them. Those outside the scope are named in a warning.
     pub(crate) fn fired(
         &self,
         graph: &PlanGraph,
         in_scope: impl Fn(&Address) -> bool,
+        rules: &BlockRules,
         warnings: &mut Vec<Diagnostic>,
     ) -> HashMap<&Address, Vec<Address>> {
         let has_record = |address| {
@@ -43,7 +45,8 @@ impl ReplaceTriggers {
                 .is_some_and(|id| graph.node(id).head.is_some())
         };
         let mut fired = HashMap::<_, Vec<_>>::new();
-        let mut left_out = BTreeSet::new();
+        let mut postponed = BTreeSet::new();
+        let mut not_replaced = BTreeSet::new();
         for trigger in self
             .0
             .values()
@@ -51,17 +54,29 @@ impl ReplaceTriggers {
             .filter(|trigger| has_record(&trigger.resource) && fires(graph, trigger))
         {
             if !in_scope(&trigger.resource) {
-                left_out.insert(trigger.resource.clone());
-                continue;
+                // A tainted object would be destroyed without its provisioners.
+                if !rules.before_destroy(&trigger.resource, None).is_empty() {
+                    not_replaced.insert(trigger.resource.clone());
+                    continue;
+                }
+                postponed.insert(trigger.resource.clone());
             }
             fired
                 .entry(&trigger.source)
                 .or_default()
                 .push(trigger.resource.clone());
         }
-        if !left_out.is_empty() {
-            warnings.push(not_replaced(&left_out.into_iter().collect::<Vec<_>>()));
-        }
+
+        warnings.extend(left_out(
+            postponed,
+            "the apply taints what it leaves out, so that a later one replaces it; to keep an \
+             object, run pravo state untaint afterwards",
+        ));
+        warnings.extend(left_out(
+            not_replaced,
+            "a taint would skip the destroy-time provisioners, so later plans will not see the \
+             change; use --replace if you want the replacement",
+        ));
         fired.values_mut().for_each(|resources| resources.sort());
         fired
     }
@@ -75,7 +90,8 @@ fn fires(graph: &PlanGraph, trigger: &ReplaceTrigger) -> bool {
     else {
         return false;
     };
-    let changes = source.action == Action::Update
+    // Sending a recorded value again changes nothing that a dependent has been built on.
+    let changes = source.action == Action::Update && !source.only_resends
         || source.action.is_replace()
         || source.action == Action::Create && trigger.includes_creation;
     changes
@@ -83,11 +99,15 @@ fn fires(graph: &PlanGraph, trigger: &ReplaceTrigger) -> bool {
             || source.before.get(&trigger.attribute) != source.after.get(&trigger.attribute))
 }
 
-fn not_replaced(resources: &[Address]) -> Diagnostic {
+/// The warning about triggered `resources` that the plan leaves out, if there are any.
+fn left_out(resources: BTreeSet<Address>, help: &str) -> Option<Diagnostic> {
+    if resources.is_empty() {
+        return None;
+    }
+    let resources: Vec<Address> = resources.into_iter().collect();
     let summary = format!(
         "replace_triggered_by fires for {}, which this plan leaves out",
-        some_of(resources)
+        some_of(&resources)
     );
-    Diagnostic::warning("plan.trigger", summary)
-        .with_help("later plans will not see the change; use --replace if you want the replacement")
+    Some(Diagnostic::warning("plan.trigger", summary).with_help(help))
 }

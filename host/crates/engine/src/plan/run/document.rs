@@ -13,6 +13,7 @@ use crate::plan::order::actions::PlannedAction;
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::providers::pool::ProviderPool;
 use crate::providers::subject::Subject;
+use crate::providers::unconfirmed::without_values;
 use crate::records::LoadRecords;
 use crate::records::location::DISPLACED;
 use crate::run::failure::Failure;
@@ -275,6 +276,9 @@ fn change_of(node: &mut Node) -> Option<ResourceChange> {
     // The records of earlier releases have no marks on the checksums of their secrets.
     let checksums = pravo_secrets::checksum_attributes(&visited.before, &sensitive);
     let sensitive = marks::union([&sensitive, &checksums]);
+    if !visited.resends.is_empty() {
+        visited.before = without_values(visited.subject.shape(), &visited.before, &visited.resends);
+    }
     Some(ResourceChange {
         address: node.address.clone(),
         previous: node.previous.clone(),

@@ -230,6 +230,7 @@ impl<'a> Planner<'a> {
             inputs: Default::default(),
             late_reads: Default::default(),
             triggers: Default::default(),
+            pending_actions: Vec::new(),
             block_rules: Default::default(),
             provisioning: request.engine.provisioning.clone(),
             pending: HashMap::new(),

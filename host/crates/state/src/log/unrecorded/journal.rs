@@ -13,7 +13,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use pravo_model::Address;
-use pravo_model::state::{Change, StateError, TransactionRecord};
+use pravo_model::state::{Change, IntentAction, StateError, Status, TransactionRecord};
 
 use super::{SavedRun, UnrecordedFile, written_address};
 use crate::commit::Commit;
@@ -279,15 +279,28 @@ impl JournalContents {
 }
 
 /// Turns each opening of an intent into its closing, in case the commit has arrived after all. No
-/// call follows an intent that was not acknowledged, so the change that deposes an object for that
-/// call is dropped.
+/// call follows an intent that was not acknowledged, so the changes that prepare for that call are
+/// dropped: the one before the intent that deposes an object, and those after it.
 fn without_intents(changes: &[Change]) -> Vec<Change> {
     let mut kept = Vec::new();
-    for change in changes {
+    let mut changes = changes.iter().peekable();
+    while let Some(change) = changes.next() {
         let Change::Open(intent) = change else {
             kept.push(change.clone());
             continue;
         };
+
+        // An intent is followed by a note in its own record of what a kill would leave undone, and
+        // by the taints of the resources that its change replaces.
+        let is_announcement = |next: &&Change| match next {
+            Change::Put(record) => {
+                intent.action == IntentAction::Update && record.address == intent.address
+            }
+            Change::Head(_, head) => head.status == Status::Tainted,
+            _ => false,
+        };
+        while changes.next_if(is_announcement).is_some() {}
+
         kept.pop_if(|last| match (&*last, &intent.record) {
             (Change::Put(old), Some(new)) => {
                 old.address == new.address && old.object.is_none() && new.create_before_destroy

@@ -1,4 +1,5 @@
-//! The actions that a plan runs: those that `--invoke` names, and those that its changes trigger.
+//! The actions that a plan runs: those that `--invoke` names, those that its changes trigger, and
+//! those that an earlier apply has left undone.
 
 use std::collections::HashSet;
 
@@ -9,12 +10,15 @@ use pravo_model::plan::{Action, Invocation, Reason};
 use pravo_model::specification::Trigger;
 
 use super::Dispatcher;
-use crate::bodies::BodyRole;
+use crate::bodies::{Body, BodyRole};
 use crate::plan::data::plan::StepTarget;
 use crate::plan::graph::draft::DraftPlan;
-use crate::plan::graph::node::NodeOutcome;
+use crate::plan::graph::node::{NodeId, NodeOutcome};
 use crate::plan::resource::jobs::Job;
 use crate::providers::subject::Subject;
+use crate::records::LoadRecords;
+use crate::records::unfinished::PendingAction;
+use crate::run::failure::state_diagnostic;
 use crate::secrets::marks;
 use crate::shape::{clear, without_write_only};
 
@@ -25,6 +29,80 @@ pub(crate) struct PlannedInvocation {
 }
 
 impl Dispatcher<'_> {
+    /// Notes the `after_` actions that an earlier apply has left undone for a resource. Its record
+    /// is decoded only if its body lists such actions.
+    pub(super) fn find_pending_actions(
+        &mut self,
+        draft: &DraftPlan<'_>,
+        id: NodeId,
+        body: &Body,
+    ) -> Result<(), Diagnostic> {
+        let triggers = &body.meta.triggers;
+        if !triggers.iter().any(|(trigger, _)| is_after(*trigger)) {
+            return Ok(());
+        }
+
+        // The object of an interrupted create is only in its intent.
+        let node = draft.graph.node(id);
+        let intents = draft.prior.intents_of(node);
+        let record = match intents.iter().find_map(|intent| intent.record.as_deref()) {
+            Some(intended) => Some(intended.clone()),
+            None if node.head.is_none() => None,
+            None => draft
+                .prior
+                .view
+                .load(node.stored_address())
+                .map_err(|error| state_diagnostic(&error))?,
+        };
+        let Some(object) = record.and_then(|record| record.object) else {
+            return Ok(());
+        };
+
+        for pending in &object.handle.unfinished().actions {
+            if pending.is_among(triggers) {
+                self.pending_actions.push((id, pending.clone()));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether this plan runs an action that an earlier apply has left undone for the node `id`.
+    fn repeats(&self, draft: &DraftPlan<'_>, id: NodeId, pending: &PendingAction) -> bool {
+        let node = draft.graph.node(id);
+        let action = draft.graph.find(&pending.action);
+        let is_action_held = action.is_some_and(|id| draft.graph.node(id).hold().is_some());
+        // A change that triggers the action anyway, or that replaces the object, takes its place.
+        let is_superseded = node
+            .visited()
+            .is_some_and(|visited| visited.creates() || fires(pending.trigger, visited.action));
+
+        self.in_scope(&node.address)
+            && !self.rules.mode.has_planned(&node.address)
+            && node.hold().is_none()
+            && !is_action_held
+            && !is_superseded
+    }
+
+    /// The resources for which a successful run of `action` is no longer pending. One run by hand
+    /// counts for all of them.
+    fn completed_by(
+        &self,
+        draft: &DraftPlan<'_>,
+        action: &Address,
+        trigger: Option<&(Address, Trigger)>,
+    ) -> Vec<(Address, Trigger)> {
+        match trigger {
+            Some((resource, trigger)) if is_after(*trigger) => vec![(resource.clone(), *trigger)],
+            Some(_) => Vec::new(),
+            None => self
+                .pending_actions
+                .iter()
+                .filter(|(_, pending)| pending.action == *action)
+                .map(|(id, pending)| (draft.graph.node(*id).address.clone(), pending.trigger))
+                .collect(),
+        }
+    }
+
     /// Finds the invocations, and queues a job for each action among them.
     pub(crate) fn plan_invocations(
         &mut self,
@@ -45,6 +123,12 @@ impl Dispatcher<'_> {
 
         // `pravo import` changes nothing, so it triggers nothing.
         if !self.rules.mode.is_import() {
+            for (id, pending) in &self.pending_actions {
+                if self.repeats(draft, *id, pending) {
+                    let resource = draft.graph.node(*id).address.clone();
+                    wanted.push((pending.action.clone(), Some((resource, pending.trigger))));
+                }
+            }
             for visited in draft.graph.iter().filter_map(|(_, node)| node.visited()) {
                 for (trigger, action) in &visited.triggers {
                     if fires(*trigger, visited.action) {
@@ -133,6 +217,7 @@ impl Dispatcher<'_> {
         let sensitive = marks::union([&body.sensitive, &subject.sensitive(&config)]);
         let target = StepTarget {
             dependencies,
+            completes: self.completed_by(draft, address, trigger.as_ref()),
             body: Some(provider.body_digest(&self.pool, &self.key, &body)),
             ..StepTarget::new(
                 &subject,
@@ -162,6 +247,10 @@ impl Dispatcher<'_> {
         }
         Ok(PlannedInvocation { shown, target })
     }
+}
+
+fn is_after(trigger: Trigger) -> bool {
+    matches!(trigger, Trigger::AfterCreate | Trigger::AfterUpdate)
 }
 
 /// Whether `action` on a resource is the event that `trigger` waits for.

@@ -41,6 +41,7 @@ use crate::providers::instances::{self, ProviderInstance, ProviderInstances};
 use crate::providers::pool::{ProviderPool, ProviderSlot};
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::FingerprintMatch;
+use crate::records::unfinished::PendingAction;
 use crate::records::{LastRead, Record, recorded_marks};
 use crate::run::options::Refresh;
 use crate::run::shell::Provisioning;
@@ -67,6 +68,8 @@ pub(crate) struct Dispatcher<'a> {
     pub(crate) inputs: ChangeInputs,
     pub(crate) late_reads: LateReads,
     pub(crate) triggers: ReplaceTriggers,
+    /// The `after_` actions that earlier applies have left undone, each with its resource.
+    pub(crate) pending_actions: Vec<(NodeId, PendingAction)>,
     pub(crate) block_rules: BlockRules,
     pub(crate) provisioning: Provisioning,
     /// The instances that were announced after the first answer, and so may have waited for one.
@@ -140,6 +143,8 @@ impl Dispatcher<'_> {
             return Ok(Some(NodeOutcome::Blocked(why)));
         }
 
+        self.find_pending_actions(draft, id, &body)?;
+        let node = draft.graph.node(id);
         match body.kind {
             Kind::Ephemeral if body.role == BodyRole::Action => Ok(Some(NodeOutcome::Action(body))),
             Kind::Ephemeral => self.dispatch_ephemeral(draft, id, body, &provider),
@@ -356,6 +361,7 @@ impl Dispatcher<'_> {
                 source,
                 rebinds,
                 consent,
+                is_undo: self.rules.options.departures.is_undo,
             })),
         );
         Ok(None)
@@ -569,6 +575,7 @@ impl Dispatcher<'_> {
             source: PriorSource::Nothing,
             rebinds: false,
             consent: self.rules.consent,
+            is_undo: self.rules.options.departures.is_undo,
         };
         self.jobs.push(Some(id), Job::Data(Box::new(job)));
         Ok(None)
