@@ -308,13 +308,20 @@ fn a_custom_resource_is_rejected_at_its_field() {
 }
 
 #[test]
-fn an_empty_file_is_a_warning() {
+fn an_empty_file_stops_a_plan_that_deletes() {
     let Some(cluster) = &Cluster::shared() else {
         return;
     };
     let project = project(cluster, "", "\n");
     declare_with_yaml(&project, LOOP);
     run(&project, "plan", 0, &["Warning: app.yaml is empty"]);
+
+    project.write("app.yaml", manifest("v1", "ConfigMap", "name: rendered"));
+    run(&project, APPLY, 0, &["1 added"]);
+    project.write("app.yaml", "");
+    run(&project, APPLY, 1, &["Error: app.yaml is empty"]);
+    project.write("app.yaml", "# The chart was removed.\n");
+    run(&project, APPLY, 0, &["1 destroyed"]);
 }
 
 #[test]

@@ -37,18 +37,13 @@ pub(crate) fn differences<'f>(
     files: impl Iterator<Item = &'f File> + Clone,
     sources: &SourceMap,
 ) -> Vec<Diagnostic> {
-    let decodes_text = files.clone().flat_map(File::imports).any(|import| {
-        literals::decode(&import.path.text).is_some_and(|path| path == "encoding/yaml")
-    });
-    let embedded = embedded
+    let decodes_text = imports_yaml(files.clone());
+    let mut warnings = empty_files(embedded, files.clone(), sources);
+    let decoded = embedded
         .iter()
         .filter(|embedded| embedded.is_yaml || decodes_text);
-    let mut warnings: Vec<Diagnostic> = embedded
-        .clone()
-        .filter_map(|embedded| empty_file_warning(embedded, sources))
-        .collect();
     warnings
-        .extend(embedded.flat_map(|embedded| differences_in_text(&embedded.text, embedded.file)));
+        .extend(decoded.flat_map(|embedded| differences_in_text(&embedded.text, embedded.file)));
     if decodes_text {
         warnings.extend(files.flat_map(|file| differences_in_strings(file.span.file, sources)));
     }
@@ -63,18 +58,35 @@ pub(crate) fn differences<'f>(
     warnings
 }
 
-/// Warns about an empty YAML file that is embedded as text. kubectl refuses a file without objects,
-/// but for CUE it is an empty stream. A failed `helm template > file` leaves such a file.
-fn empty_file_warning(embedded: &EmbeddedText, sources: &SourceMap) -> Option<Diagnostic> {
-    let path = sources.get(embedded.file)?.path();
-    (!embedded.is_yaml
-        && embedded.text.trim().is_empty()
-        && Encoding::of(path) == Some(Encoding::Data(Format::Yaml)))
-    .then(|| {
-        Diagnostic::warning(CODE, format!("{} is empty", path.display()))
-            .with_detail("Any resources that were created from its documents will be deleted.")
-            .with_help("check that the command that wrote it succeeded")
+fn imports_yaml<'f>(files: impl Iterator<Item = &'f File>) -> bool {
+    files.flat_map(File::imports).any(|import| {
+        literals::decode(&import.path.text).is_some_and(|path| path == "encoding/yaml")
     })
+}
+
+/// Warns about the empty YAML files that are embedded as text, if `files` decode YAML. kubectl
+/// refuses a file without objects, but for CUE it is an empty stream. A failed
+/// `helm template > file` leaves such a file.
+pub(crate) fn empty_files<'f>(
+    embedded: &[EmbeddedText],
+    files: impl Iterator<Item = &'f File>,
+    sources: &SourceMap,
+) -> Vec<Diagnostic> {
+    if !imports_yaml(files) {
+        return Vec::new();
+    }
+    embedded
+        .iter()
+        .filter(|embedded| !embedded.is_yaml && embedded.text.trim().is_empty())
+        .filter_map(|embedded| Some(sources.get(embedded.file)?.path()))
+        .filter(|path| Encoding::of(path) == Some(Encoding::Data(Format::Yaml)))
+        .map(|path| {
+            Diagnostic::warning(CODE, format!("{} is empty", path.display())).with_help(
+                "check that the command that wrote it succeeded; if it is meant to have no \
+                 objects, write a comment into it",
+            )
+        })
+        .collect()
 }
 
 /// Decodes a text both as CUE and as kubectl does, and warns where its manifests differ.

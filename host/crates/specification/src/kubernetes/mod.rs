@@ -27,7 +27,7 @@ use pravo_diag::{FileId, Span};
 
 pub(crate) use bundle::Bundle;
 pub(crate) use decoded::DecodedManifests;
-pub(crate) use differences::{EmbeddedText, differences};
+pub(crate) use differences::{EmbeddedText, differences, empty_files};
 pub(crate) use errors::explain_if_in_bundle;
 pub(crate) use hooks::Hooks;
 pub(crate) use masking::without_secrets;

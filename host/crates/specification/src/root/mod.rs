@@ -278,6 +278,12 @@ impl Root {
         .concat()
     }
 
+    /// Warnings about embedded YAML files that are empty, so that a loop over them yields nothing.
+    pub fn empty_yaml_files(&self) -> Vec<Diagnostic> {
+        let files = self.own.iter().flat_map(|package| package.files.iter());
+        crate::kubernetes::empty_files(self.reader.embedded(), files, self.sources())
+    }
+
     /// The fields that refer only to themselves. Except in other modules, these are errors.
     pub fn self_references(&self) -> Vec<Diagnostic> {
         let module = self.reader.module().map(|module| module.path.as_str());

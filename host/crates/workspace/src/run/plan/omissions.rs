@@ -1,5 +1,5 @@
 //! Warns if a plan seems to lack resources that the author meant to declare, and refuses to delete
-//! objects while a file of the package is not read.
+//! objects while a file of the package is not read or is empty.
 
 use std::path::Path;
 
@@ -17,7 +17,7 @@ const WHAT_IS_A_RESOURCE: &str = "a resource is a field that has a provider's ty
 /// How many of the deleted resources an error names.
 const MOST_NAMED: usize = 5;
 
-/// Fails if the plan deletes something while a file is left out, because that file may declare the
+/// Fails if the plan deletes something while a file is left out or empty, because that file may declare the
 /// resource, or hold the data that it comes from.
 pub(super) fn check_deletions(workspace: &Workspace, plan: &PlanDocument) -> Result<(), Error> {
     let deleted: Vec<_> = plan
@@ -33,10 +33,11 @@ pub(super) fn check_deletions(workspace: &Workspace, plan: &PlanDocument) -> Res
     }
 
     let detail = format!(
-        "Without this file, {} would be destroyed.",
+        "Without the contents of this file, {} would be destroyed.",
         some_of(deleted, MOST_NAMED)
     );
     let mut errors = files_left_out(workspace);
+    errors.extend(workspace.root().empty_yaml_files());
     if errors.is_empty() {
         return Ok(());
     }
