@@ -259,7 +259,7 @@ fn a_plan_of_format_3_is_shown_and_applied() {
         .exits(0)
         .prints(&["1 to change"]);
 
-    let state = unpacked(include_bytes!("../../fixtures/sealed/pravo.state.gz"));
+    let state = unpacked(include_bytes!("../../fixtures/sealed/state.gz"));
     project.write("pravo.state", state);
     project.pravo("init --approve").exits(0);
     project.pravo("apply saved").exits(0);
