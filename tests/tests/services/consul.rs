@@ -70,5 +70,34 @@ fn a_key_that_a_new_resource_overwrites_is_noticed() {
     root.edit("a: $p", &format!("{}\na: $p", key("b", 2)));
     root.apply()
         .says(&["the check after the apply found a changed"]);
-    root.pravo("plan --detailed-exitcode").exits(2);
+
+    // The datacenter of both is known by now, so they do not go on to take turns.
+    root.pravo("plan")
+        .exits(1)
+        .says(&["updating a would overwrite the object of b"]);
+}
+
+#[test]
+fn a_renamed_prefix_keeps_its_keys_although_its_datacenter_is_not_configured() {
+    let Some(consul) = start() else { return };
+    let declarations = format!(
+        r#"$p: consul.#Provider & {{address: "127.0.0.1:{}", token: "root"}}
+        old: $p.#Resource.consul_key_prefix & {{path_prefix: "app/", subkeys: a: "1"}}"#,
+        consul.port
+    );
+    let Some(root) = Root::initialised(&["hashicorp/consul"], &declarations) else {
+        return;
+    };
+    root.apply();
+    root.edit("old: $p", "new: $p");
+    root.pravo("plan").exits(0).prints(&[
+        "old has moved to new",
+        "0 to add, 0 to change, 0 to destroy",
+    ]);
+
+    // The same prefix in another datacenter is another object.
+    root.edit("path_prefix:", r#"datacenter: "dc2", path_prefix:"#);
+    root.pravo("plan")
+        .exits(0)
+        .prints(&["1 to add, 0 to change, 1 to destroy"]);
 }

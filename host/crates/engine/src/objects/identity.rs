@@ -30,6 +30,20 @@ impl ObjectDescription {
         self.common_part(other) == CommonPart::Everything
     }
 
+    /// Whether the record of this object fits the `planned` object, so that it can move there.
+    ///
+    /// A new resource may leave a part of its location to the provider, such as a datacenter. An
+    /// existing object with that configuration stays where it is, and so does one that is renamed.
+    pub(crate) fn can_move_to(&self, planned: &Self) -> bool {
+        if !planned.place.is_pending() {
+            return self.is_same_object(planned);
+        }
+        self.is_same_object(&Self {
+            place: planned.place.after_move_from(&self.place),
+            ..planned.clone()
+        })
+    }
+
     /// Whether both are known to be one real object, or to have a part in common.
     pub(crate) fn shares_object_with(&self, other: &Self) -> bool {
         self.common_part(other) != CommonPart::Nothing

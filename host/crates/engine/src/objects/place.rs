@@ -77,6 +77,22 @@ impl ObjectPlace {
         self.own.values().any(|part| *part == AddressPart::Unknown)
     }
 
+    /// Where a planned object would be if it took over the record of the object at `old`. A part that
+    /// the provider has yet to choose follows the provider's setting, or else stays as it is.
+    pub(super) fn after_move_from(&self, old: &Self) -> Self {
+        let mut place = self.clone();
+        for (name, part) in &mut place.own {
+            let default = self.setting(name).map(str::to_owned);
+            let known = default.map(AddressPart::Known);
+            if *part == AddressPart::Unknown
+                && let Some(known) = known.or_else(|| old.own.get(name).cloned())
+            {
+                *part = known;
+            }
+        }
+        place
+    }
+
     /// The names of its servers, as [`host`] spells them.
     pub(super) fn hosts(&self) -> impl Iterator<Item = String> {
         self.location.iter().flat_map(servers).map(host)

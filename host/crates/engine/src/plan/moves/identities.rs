@@ -95,7 +95,7 @@ pub(super) fn same_of_type<'i>(
         other.side == ObjectSide::Planned
             && other.binding.package == object.binding.package
             && other.family.type_name == object.family.type_name
-            && object.is_same_object(other)
+            && object.can_move_to(other)
     })
 }
 

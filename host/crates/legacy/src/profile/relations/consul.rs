@@ -5,20 +5,21 @@ use pravo_model::schema::Relation::{Alters, Contains, Identity, Inside, Keeps, L
 use super::Rows;
 
 pub(crate) const ROWS: Rows = &[
+    // The datacenter of a new resource is often unknown. It is part of an object's location, so the
+    // identities of keys can leave it out.
     (
         "consul_keys",
         &[
             (
                 Identity,
-                "consul key:{datacenter}/{partition?}/{namespace?}:{key[].path}",
+                "consul key:{partition?}/{namespace?}:{key[].path}",
             ),
             (
                 Keeps,
-                "consul key:{datacenter}/{partition?}/{namespace?}:{key[].path}{key[].delete!=true}",
+                "consul key:{partition?}/{namespace?}:{key[].path}{key[].delete!=true}",
             ),
         ],
     ),
-    // The datacenter of a new resource is often unknown, and its identities with it.
     ("consul_keys", &[(Overlaps, "consul path:{key[].path}")]),
     (
         "consul_key_prefix",
@@ -29,19 +30,19 @@ pub(crate) const ROWS: Rows = &[
         &[
             (
                 Identity,
-                "consul prefix:{datacenter}/{partition?}/{namespace?}:{path_prefix}",
+                "consul prefix:{partition?}/{namespace?}:{path_prefix}",
             ),
             (
                 Identity,
-                "consul key:{datacenter}/{partition?}/{namespace?}:{path_prefix?}{subkeys[]}",
+                "consul key:{partition?}/{namespace?}:{path_prefix?}{subkeys[]}",
             ),
             (
                 Identity,
-                "consul key:{datacenter}/{partition?}/{namespace?}:{path_prefix?}{subkey[].path}",
+                "consul key:{partition?}/{namespace?}:{path_prefix?}{subkey[].path}",
             ),
             (
                 Contains,
-                "consul key:{datacenter}/{partition?}/{namespace?}:{path_prefix?}",
+                "consul key:{partition?}/{namespace?}:{path_prefix?}",
             ),
         ],
     ),

@@ -101,6 +101,10 @@ pub(crate) const ROWS: Rows = &[
         "vault_transit_secret_backend_key",
         &[(Identity, "vault:{namespace?}:{backend:trim}/keys/{name}")],
     ),
+    (
+        "vault_ssh_secret_backend_ca",
+        &[(Identity, "vault:{namespace?}:{backend:trim}/config/ca")],
+    ),
     // Auth methods, and what is in them.
     (
         "vault_auth_backend vault_gcp_auth_backend vault_github_auth_backend \
