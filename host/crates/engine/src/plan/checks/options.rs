@@ -144,7 +144,8 @@ pub(crate) fn unmatched_forgets(
     }
     let nodes = || draft.graph.iter().map(|(_, node)| node);
     let removed = nodes().filter(|node| node.is_removed());
-    let Some(removed) = removed.map(|node| &node.address).min() else {
+    // If a list has shifted, the address in the plan is that of another object in the state.
+    let Some(removed) = removed.map(|node| node.stored_address()).min() else {
         return Ok(errors);
     };
 

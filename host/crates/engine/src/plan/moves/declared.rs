@@ -293,6 +293,8 @@ impl DeclaredMoves {
             return errors;
         }
 
+        // If a list has shifted, the address in the plan is that of another object in the state. So
+        // the advice uses the stored address.
         let mut removed_by_type: HashMap<&str, &Address> = HashMap::new();
         let mut bodies_by_span: HashMap<Span, usize> = HashMap::new();
         for (_, node) in graph.iter() {
@@ -301,7 +303,7 @@ impl DeclaredMoves {
             }
             if let Some(visited) = node.visited().filter(|_| node.is_removed()) {
                 let first = removed_by_type.entry(&visited.subject.type_name);
-                first.or_insert(&node.address);
+                first.or_insert(node.stored_address());
             }
         }
         let mut unmatched_by_span: HashMap<Span, usize> = HashMap::new();

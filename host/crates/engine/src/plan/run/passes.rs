@@ -259,7 +259,8 @@ fn complete(
 
     // Only now is it settled which records move, and so which ones are really deleted.
     let stored = StoredGuards::read(request.state)?;
-    if mode.is_first_round() && !options.departures.is_undo {
+    let names_deletions = options.destroy && !options.targets.is_empty();
+    if mode.is_first_round() && !options.departures.is_undo && !names_deletions {
         let mut slips = planner.moves.unmatched(&planner.draft.graph);
         slips.extend(unmatched_forgets(
             &planner.draft,

@@ -66,6 +66,8 @@ pub(super) struct RemovedResources {
 
 struct RemovedResource {
     address: Address,
+    /// See [`ForbiddenDeletion::displaced_from`].
+    displaced_from: Option<Address>,
     was_protected: bool,
     /// The addresses at which the code may still describe the resource.
     places: Vec<DeletedResource>,
@@ -74,6 +76,9 @@ struct RemovedResource {
 /// A deletion that `prevent_destroy` forbids.
 pub(super) struct ForbiddenDeletion {
     address: Address,
+    /// The address of its record in the state, if another resource has that address now, as when a
+    /// list has shifted.
+    displaced_from: Option<Address>,
     /// The place of the setting, unless the front end could not find it.
     setting: Option<Span>,
 }
@@ -105,8 +110,14 @@ impl RemovedResources {
                 address,
                 type_name: visited.subject.type_name.to_string(),
             });
+            let graph = &planner.draft.graph;
+            let stored_address = node.stored_address();
+            let is_displaced = graph
+                .find(stored_address)
+                .is_some_and(|id| graph.node(id).is_declared);
             removed.resources.push(RemovedResource {
                 address: node.address.clone(),
+                displaced_from: is_displaced.then(|| stored_address.clone()),
                 was_protected,
                 places: places.collect(),
             });
@@ -147,6 +158,7 @@ impl RemovedResources {
             if !settings.is_empty() {
                 forbidden.push(ForbiddenDeletion {
                     address: resource.address,
+                    displaced_from: resource.displaced_from,
                     setting: settings.into_iter().flatten().next(),
                 });
             }
@@ -213,24 +225,30 @@ pub(super) fn refusals(
 ) -> Vec<Diagnostic> {
     forbidden.sort_by(|one, other| one.address.cmp(&other.address));
     let mut positions = HashMap::new();
-    let mut groups: Vec<(Option<Span>, Vec<Address>)> = Vec::new();
-    for ForbiddenDeletion { address, setting } in forbidden {
-        let position = *positions.entry(setting).or_insert(groups.len());
+    let mut groups: Vec<(Option<Span>, Vec<ForbiddenDeletion>)> = Vec::new();
+    for deletion in forbidden {
+        let position = *positions.entry(deletion.setting).or_insert(groups.len());
         match groups.get_mut(position) {
-            Some((_, addresses)) => addresses.push(address),
-            None => groups.push((setting, vec![address])),
+            Some((_, deletions)) => deletions.push(deletion),
+            None => groups.push((deletion.setting, vec![deletion])),
         }
     }
 
     groups
         .into_iter()
-        .map(|(setting, addresses)| refusal(setting, &addresses, reasons))
+        .map(|(setting, deletions)| refusal(setting, &deletions, reasons))
         .collect()
 }
 
-fn refusal(setting: Option<Span>, addresses: &[Address], reasons: &DeletionReasons) -> Diagnostic {
+fn refusal(
+    setting: Option<Span>,
+    deletions: &[ForbiddenDeletion],
+    reasons: &DeletionReasons,
+) -> Diagnostic {
     let mut detail = Vec::new();
-    if let Some(first) = addresses.first()
+    if let Some(first) = deletions.first()
+        && first.displaced_from.is_none()
+        && let first = &first.address
         && let Some(reason) = reasons
             .explanations
             .iter()
@@ -245,16 +263,32 @@ fn refusal(setting: Option<Span>, addresses: &[Address], reasons: &DeletionReaso
         );
     }
 
+    // `$forget` cannot name a record whose address belongs to another resource by now.
+    let displaced = deletions.iter().find_map(|one| one.displaced_from.as_ref());
+    let keep = match displaced {
+        Some(stored) => {
+            detail.push(format!(
+                "The code no longer asks for the object that the state has at {stored}."
+            ));
+            format!("run pravo state rm '{stored}'")
+        }
+        None => "list its address in $forget".to_owned(),
+    };
+
+    let addresses: Vec<Address> = deletions
+        .iter()
+        .map(|one| one.displaced_from.as_ref().unwrap_or(&one.address).clone())
+        .collect();
     let summary = format!(
         "{} would be destroyed, but $lifecycle.prevent_destroy is set",
-        some_of(addresses)
+        some_of(&addresses)
     );
     Diagnostic::error("plan.prevent_destroy", summary)
         .at_known(setting)
         .with_detail(detail.join("\n"))
-        .with_help(
+        .with_help(format!(
             "to destroy the object, put the resource back, apply it with prevent_destroy: false, \
              and remove it again\n\
-             to keep the object without managing it, list its address in $forget",
-        )
+             to keep the object without managing it, {keep}"
+        ))
 }

@@ -311,7 +311,13 @@ fn origin(variable: &GivenVariable) -> String {
 }
 
 fn addresses(losses: &[&ResourceChange]) -> String {
-    some_of(losses.iter().map(|change| &change.address), MOST_NAMED)
+    // A deleted record may have made room for another one. `destroy -target` needs the address that
+    // the record has in the state.
+    let addresses = losses.iter().map(|change| match &change.previous {
+        Some(stored) if change.action == Action::Delete => stored,
+        _ => &change.address,
+    });
+    some_of(addresses, MOST_NAMED)
 }
 
 fn verb(losses: &[&ResourceChange]) -> &'static str {
