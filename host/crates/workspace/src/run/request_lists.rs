@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use pravo_diag::Diagnostic;
 use pravo_engine::Plan;
 use pravo_model::capability::to_cue;
-use pravo_model::plan::Action;
+use pravo_model::plan::{Action, Reason};
 use pravo_model::state::Status;
 use pravo_model::{Address, Value};
 use pravo_net::activity::Forecast;
@@ -94,6 +94,11 @@ pub(super) fn check_replacements(
         let forecast = one
             .instance
             .forecast(&one.used, &change.type_name, prior, planned);
+        // Replacing a tainted object is the way out of an earlier refusal, and its failed creation
+        // has left no record of the requests.
+        if forecast == Forecast::NoRecord && change.reason == Reason::Tainted {
+            continue;
+        }
         forecasts
             .entry((step, forecast))
             .or_default()
