@@ -146,6 +146,7 @@ resource "trace_object" "other" {{
         "init --approve",
         "apply --auto-approve",
         "state export-tfstate terraform.tfstate",
+        "state import-tfstate --no-plan",
         "state sync-tfstate",
     ] {
         sandbox.pravo(line).exits(0);

@@ -176,7 +176,7 @@ fn a_state_that_is_deleted_rolled_back_or_replaced_is_refused_until_it_is_accept
         "ends at transaction 1, but this checkout has seen transaction 2",
     );
     sandbox.write("pravo.state", &second);
-    without_warning(run(&sandbox, "plan"));
+    without_warning(run(&sandbox, "plan -t words=3"));
 
     remove(&sandbox, "pravo.state");
     assert_refused(&sandbox, "the state pravo.state is gone");
@@ -200,7 +200,7 @@ fn a_deliberate_step_in_one_checkout_stops_no_other() {
     let theirs = checkout(&store);
     let go_on = |words: u8| {
         without_warning(run(&ours, &format!("{APPLY} -t words={words}")));
-        without_warning(run(&theirs, "plan"));
+        without_warning(run(&theirs, &format!("plan -t words={words}")));
     };
     go_on(2);
     run(&theirs, "state backup monday").exits(0);
@@ -249,7 +249,7 @@ fn an_older_copy_that_has_caught_up_is_refused() {
         ]);
     }
     run(&sandbox, "state create").exits(0);
-    without_warning(run(&sandbox, APPLY));
+    without_warning(run(&sandbox, "apply --auto-approve -t words=6"));
 }
 
 #[test]

@@ -129,13 +129,13 @@ resource "terraform_data" "seen" {
     texts   = [for name in split(",", terraform_data.name.output) : file(name)]
   }
 }
-resource "local_file" "second" {
-  filename   = "out.txt"
-  content    = "second"
+resource "terraform_data" "second" {
+  input      = "out.txt"
   depends_on = [terraform_data.seen]
+  provisioner "local-exec" { command = "printf second > out.txt" }
 }
 resource "terraform_data" "again" {
-  input = local_file.second.filename
+  input = terraform_data.second.output
 }
 output "seen" { value = terraform_data.seen.output }
 output "rewritten" { value = file(terraform_data.again.output) }

@@ -5,7 +5,9 @@ use std::net::TcpListener;
 use std::process::{Child, Stdio};
 use std::time::Duration;
 
+use pravo_tests::support::guest::component;
 use pravo_tests::support::root::Root;
+use pravo_tests::support::sandbox::Sandbox;
 use pravo_tests::support::services::Vault;
 use pravo_tests::support::signal;
 use serde_json::json;
@@ -307,16 +309,18 @@ fn a_recording_is_replayed_without_its_server() {
 
 #[test]
 fn nothing_is_created_after_a_failed_clean_up() {
-    let root = root(&["local"], NOTE);
-    // The second step puts a directory in the place of the note, which can then be neither read nor
-    // deleted.
+    let root = Sandbox::with(
+        r#"package demo
+        import "pravo.dev/providers/test/trace"
+        $trace: trace.#Provider & {$source: "file:trace.wasm"}
+        stuck: $trace.#Resource.trace_object & {name: "stuck", behavior: "error", behavior_on: "delete"}"#,
+    );
+    root.write("trace.wasm", std::fs::read(component("trace")).unwrap());
+    root.pravo("init --approve").exits(0);
     root.write(
         "a_test.cue",
         r#"tests: [_]: providers: "real"
-        tests: first: steps: [for name in ["./note.txt", "note.txt/a"] {
-            command: "apply"
-            files: "b.cue": "package demo\nb: $local.#Resource.local_file & {filename: \"\(name)\", content: \"a\", $depends_on: [note]}"
-        }]
+        tests: first: steps: [{command: "apply"}]
         tests: second: steps: [{command: "apply"}]"#,
     );
     root.pravo("test --real").exits(1).prints(&[

@@ -207,8 +207,10 @@ async fn an_update_does_not_take_the_identity_of_another_object() {
         bench.planned().await,
         ["Error: b would overwrite the object of a"]
     );
+
+    // Two resources that swap their identities keep their objects.
     bench.script.set("a", noted("y", "one"));
-    assert_eq!(bench.planned().await[..2], ["~ a", "~ b"]);
+    assert_eq!(bench.planned().await[..2], ["~ a from b", "~ b from a"]);
 }
 
 #[tokio::test]
