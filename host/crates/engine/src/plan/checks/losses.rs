@@ -3,6 +3,7 @@
 //! A plan has to show everything that it deletes. So such an object is replaced if the same apply
 //! can create it again, and otherwise the plan fails.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use pravo_diag::Diagnostic;
@@ -60,9 +61,9 @@ pub(crate) fn review(
     let mut losses = lost_objects(draft, &deleted, actions);
     let mut leaving = BTreeSet::new();
     for (address, loss) in lost_before_update(draft, &deleted) {
-        if !losses.contains_key(&address) {
-            leaving.insert(address.clone());
-            losses.insert(address, loss);
+        if let Entry::Vacant(entry) = losses.entry(address) {
+            leaving.insert(entry.key().clone());
+            entry.insert(loss);
         }
     }
 

@@ -68,7 +68,7 @@ impl Integrator<'_> {
     /// Derives the outcome of the node from the result of its job.
     pub(crate) fn integrate(&mut self, result: JobResult) -> Result<NodeOutcome, Diagnostic> {
         match result {
-            JobResult::Resource(job, examined) => self.integrate_resource(*job, examined),
+            JobResult::Resource(job, examined) => self.integrate_resource(*job, *examined),
             JobResult::Data(job, value) => self.integrate_data(*job, value),
             JobResult::Open(subject, value) => {
                 Ok(NodeOutcome::Ephemeral(Box::new((value, subject))))

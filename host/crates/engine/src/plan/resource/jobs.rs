@@ -53,7 +53,7 @@ impl Job {
 }
 
 pub(crate) enum JobResult {
-    Resource(Box<ResourceJob>, ExaminedResource),
+    Resource(Box<ResourceJob>, Box<ExaminedResource>),
     Data(Box<ResourceJob>, Value),
     Open(Subject, Value),
     Destroy(Box<DeletionJob>, ExaminedDeletion),
@@ -231,7 +231,7 @@ async fn run(
         Job::Resource(mut job) => job
             .examine_resource(services, key, diagnostics)
             .await
-            .map(|examined| JobResult::Resource(job, examined)),
+            .map(|examined| JobResult::Resource(job, Box::new(examined))),
         Job::Data(job) => job
             .read_data_source(services, diagnostics)
             .await
