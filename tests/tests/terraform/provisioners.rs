@@ -228,10 +228,8 @@ fn a_target_does_not_taint_an_object_that_has_a_destroy_time_command() {
     project
         .pravo("apply --auto-approve --target terraform_data.a")
         .exits(0)
-        .says(&["a taint would skip the destroy-time provisioners"]);
-    project
-        .pravo("apply --auto-approve --replace terraform_data.b")
-        .exits(0);
+        .says(&["a later apply makes the replacement"]);
+    project.apply();
     assert_eq!(log(&project), "down");
 }
 

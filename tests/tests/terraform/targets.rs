@@ -108,7 +108,7 @@ fn a_module_named_data_moves_to_another_root_alone() {
 }
 
 #[test]
-fn a_trigger_taints_what_is_left_undone_and_untaint_keeps_that() {
+fn a_triggered_replacement_that_is_left_undone_follows_later_unless_it_is_cancelled() {
     let with = |release: u8| {
         data("release", &format!("input = {release}"))
             + &data(
@@ -125,7 +125,12 @@ fn a_trigger_taints_what_is_left_undone_and_untaint_keeps_that() {
         .exits(0)
         .says(&["fires for terraform_data.db"]);
     assert_eq!(project.changes(""), ["replace db"]);
-    project.pravo("state untaint terraform_data.db").exits(0);
+
+    // Removing the trigger cancels the replacement for good.
+    project.write("main.tf", data("release", "input = 2") + &data("db", ""));
+    assert_eq!(project.changes(""), [""; 0]);
+    project.pravo("apply --auto-approve").exits(0);
+    project.write("main.tf", with(2));
     assert_eq!(project.changes(""), [""; 0]);
 
     project.write("main.tf", with(3));

@@ -146,6 +146,26 @@ impl Record {
             .is_some_and(|object| !object.handle.unfinished().unconfirmed.is_empty())
     }
 
+    /// See [`UnfinishedWork::is_replacement_postponed`].
+    pub(crate) fn is_replacement_postponed(&self) -> bool {
+        self.object
+            .as_ref()
+            .is_some_and(|object| object.handle.unfinished().is_replacement_postponed)
+    }
+
+    /// Postpones the replacement of the current object, or cancels a postponed one.
+    pub(crate) fn set_replacement_postponed(&mut self, is_replacement_postponed: bool) {
+        if let Some(object) = &mut self.object {
+            object.handle.set_unfinished(UnfinishedWork {
+                is_replacement_postponed,
+                ..object.handle.unfinished().clone()
+            });
+        }
+        if is_replacement_postponed {
+            self.head.fingerprint = None;
+        }
+    }
+
     /// Sets the location of all its objects. Without one, they are admitted anywhere.
     pub(crate) fn relocate(&mut self, location: Option<&Location>) {
         let deposed = self.deposed.iter_mut().map(|deposed| &mut deposed.object);
@@ -294,6 +314,7 @@ impl Handle {
         static NOTHING: UnfinishedWork = UnfinishedWork {
             unconfirmed: BTreeSet::new(),
             actions: Vec::new(),
+            is_replacement_postponed: false,
         };
         self.unfinished.as_deref().unwrap_or(&NOTHING)
     }

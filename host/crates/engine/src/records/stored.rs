@@ -382,6 +382,14 @@ mod tests {
     }
 
     #[test]
+    fn a_postponed_replacement_is_read_and_written() {
+        let fixture = include_bytes!("../../../../../tests/fixtures/format-2-postponed.location");
+        let handle = Handle::try_from(fixture.to_vec()).unwrap();
+        assert!(handle.unfinished().is_replacement_postponed);
+        assert_eq!(handle.encode(), fixture);
+    }
+
+    #[test]
     fn a_location_that_cannot_be_read_is_refused() {
         for rest in [
             "1\0{\"address\":3}\nown",

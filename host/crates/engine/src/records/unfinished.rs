@@ -21,6 +21,12 @@ pub(crate) struct UnfinishedWork {
     /// The `after_` actions that have not succeeded yet, in the order in which they run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) actions: Vec<PendingAction>,
+    /// Whether `replace_triggered_by` has fired in an apply whose targets left this object out.
+    /// Unlike a taint, this replaces the object only as long as its resource has a trigger.
+    ///
+    /// Such a record must have no fingerprint either.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_replacement_postponed: bool,
 }
 
 /// An action that a create or an update has triggered.
@@ -32,7 +38,7 @@ pub(crate) struct PendingAction {
 
 impl UnfinishedWork {
     pub(crate) fn is_empty(&self) -> bool {
-        self.unconfirmed.is_empty() && self.actions.is_empty()
+        self.unconfirmed.is_empty() && self.actions.is_empty() && !self.is_replacement_postponed
     }
 }
 

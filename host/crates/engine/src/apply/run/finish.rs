@@ -199,7 +199,10 @@ impl Applier<'_> {
         }
         if let Some(target) = target {
             // The step may have written other records than its own.
-            if !target.replaces.is_empty() || !target.completes.is_empty() {
+            if !target.replaces.is_empty()
+                || !target.postpones.is_empty()
+                || !target.completes.is_empty()
+            {
                 self.overlay.reopen();
             }
             if !may_have_changed && matches!(result, Err(Failed) | Ok(StepOutcome::NotStarted)) {

@@ -2,7 +2,7 @@
 //!
 //! Once the change is made, no later plan could detect the trigger. So the taints are stored with
 //! the change's intent, and are taken back after the steps if the change is known not to have been
-//! made.
+//! made. A resource that the targets leave out gets a postponed replacement instead of a taint.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -22,7 +22,7 @@ pub(super) struct TriggerTaints(BTreeMap<Address, HashSet<StepId>>);
 impl TriggerTaints {
     /// Notes that `step` has ended without making the change of `target`.
     pub(super) fn release(&mut self, step: StepId, target: &StepTarget) {
-        for address in &target.replaces {
+        for address in target.replaces.iter().chain(&target.postpones) {
             if let Some(steps) = self.0.get_mut(address) {
                 steps.remove(&step);
             }
@@ -54,6 +54,20 @@ impl Applier<'_> {
                 taints.push(set_status(record, Status::Tainted));
             }
         }
+
+        for address in &target.postpones {
+            let Some(mut record) = self.overlay.get(address)? else {
+                continue;
+            };
+            let is_ours = self.taints.0.contains_key(address)
+                || record.head.status == Status::Ready && !record.is_replacement_postponed();
+            if record.object.is_some() && is_ours {
+                let steps = self.taints.0.entry(address.clone()).or_default();
+                steps.insert(step);
+                record.set_replacement_postponed(true);
+                taints.push(Change::Put(record.into()));
+            }
+        }
         Ok(taints)
     }
 
@@ -62,10 +76,14 @@ impl Applier<'_> {
         let mut changes = Vec::new();
         for (address, steps) in std::mem::take(&mut self.taints.0) {
             if steps.is_empty()
-                && let Some(record) = self.overlay.get(&address)?
-                && record.head.status == Status::Tainted
+                && let Some(mut record) = self.overlay.get(&address)?
             {
-                changes.push(set_status(record, Status::Ready));
+                if record.head.status == Status::Tainted {
+                    changes.push(set_status(record, Status::Ready));
+                } else if record.is_replacement_postponed() {
+                    record.set_replacement_postponed(false);
+                    changes.push(Change::Put(record.into()));
+                }
             }
         }
         if !changes.is_empty() {

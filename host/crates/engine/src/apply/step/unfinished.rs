@@ -63,14 +63,16 @@ impl RunningStep<'_> {
             if_succeeded: UnfinishedWork {
                 unconfirmed: not_sent,
                 actions: actions.clone(),
+                ..earlier.clone()
             },
             if_uncertain: UnfinishedWork {
                 unconfirmed: in_doubt.clone(),
                 actions,
+                ..earlier.clone()
             },
             if_failed: UnfinishedWork {
                 unconfirmed: in_doubt,
-                actions: earlier.actions.clone(),
+                ..earlier.clone()
             },
         }
     }

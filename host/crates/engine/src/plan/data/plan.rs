@@ -670,6 +670,9 @@ pub(crate) struct StepTarget {
     /// together with its intent.
     #[serde(default)]
     pub(crate) replaces: Vec<Address>,
+    /// Like `replaces`, but outside the plan's targets. Their records get a postponed replacement.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) postpones: Vec<Address>,
     /// The provisioners that run before its object is destroyed. A deletion needs no body, so
     /// without this it could start before their rule has arrived.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -754,6 +757,7 @@ impl StepTarget {
             sensitive: Vec::new(),
             is_provisional: false,
             replaces: Vec::new(),
+            postpones: Vec::new(),
             before_destroy: Vec::new(),
             former_dependencies: Vec::new(),
             resends: Vec::new(),

@@ -45,6 +45,8 @@ pub(crate) struct Node {
     pub(crate) language: Language,
     /// Whether creating an object of its type twice does no harm.
     pub(crate) repeatable: bool,
+    /// Whether its body has `replace_triggered_by`.
+    pub(crate) has_triggers: bool,
     /// Whether the state lists files that its provider has read to plan it.
     pub(crate) has_input_files: bool,
     /// Whether every plan reads it, as for a type whose objects change as time passes.
@@ -296,6 +298,7 @@ impl Node {
             is_pure: false,
             language: Language::default(),
             repeatable: false,
+            has_triggers: false,
             has_input_files: false,
             expires: false,
             lacks_location: false,

@@ -53,7 +53,6 @@ pub(crate) fn planned_actions(
     let mut replaced = dispatcher.triggers.fired(
         &draft.graph,
         |address| dispatcher.in_scope(address),
-        &dispatcher.block_rules,
         &mut draft.report.warnings,
     );
     let destroys = draft.graph.ids().any(|id| {
@@ -70,6 +69,10 @@ pub(crate) fn planned_actions(
             .visited()
             .filter(|visited| !matches!(visited.action, Action::NoOp | Action::Forget))
         {
+            let triggered = replaced.remove(&node.address).unwrap_or_default();
+            let (replaces, postpones) = triggered
+                .into_iter()
+                .partition(|address| dispatcher.in_scope(address));
             let target = StepTarget {
                 after: visited.after.clone(),
                 dependencies: node.edges.clone(),
@@ -84,7 +87,8 @@ pub(crate) fn planned_actions(
                 sensitive: visited.sensitive_after.clone(),
                 is_provisional: visited.is_provisional,
                 resends: visited.resends.clone(),
-                replaces: replaced.remove(&node.address).unwrap_or_default(),
+                replaces,
+                postpones,
                 ..StepTarget::new(
                     &visited.subject,
                     &visited.instance_address,
@@ -175,6 +179,7 @@ fn deposed_deletion(node: NodeId, record: &Record, deposed: &Deposed) -> Planned
         sensitive: Vec::new(),
         is_provisional: false,
         replaces: Vec::new(),
+        postpones: Vec::new(),
         before_destroy: Vec::new(),
         former_dependencies: Vec::new(),
         resends: Vec::new(),

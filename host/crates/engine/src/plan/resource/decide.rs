@@ -51,6 +51,8 @@ pub(crate) struct ResourceFacts<'a> {
     pub(crate) requested: bool,
     /// Whether its `replace_triggered_by` fires.
     pub(crate) triggered: bool,
+    /// Whether it has `replace_triggered_by` at all.
+    pub(crate) has_triggers: bool,
     /// Whether its object goes with another one that the plan deletes.
     pub(crate) is_cascading: bool,
     /// Whether `--relocate` or `--also-at` applies to it, or a change needs its current values.
@@ -194,6 +196,11 @@ impl PlanRules<'_> {
             RecoveredRecord::Uncertain(record) => return Ok(self.decide_uncertain(facts, record)),
         };
 
+        let was_triggered = facts.has_triggers
+            && !is_settled
+            && record
+                .as_ref()
+                .is_some_and(Record::is_replacement_postponed);
         let reason = match record.as_ref().filter(|record| record.object.is_some()) {
             None => Some(Reason::New),
             // Replacing a tainted object is no part of going back.
@@ -202,6 +209,7 @@ impl PlanRules<'_> {
             {
                 Some(Reason::Tainted)
             }
+            Some(_) if was_triggered && !replace => Some(Reason::Dependency),
             Some(_) => cause,
         };
         let plans_first = read
@@ -213,7 +221,7 @@ impl PlanRules<'_> {
             reason,
             read,
             plans_first,
-            replace,
+            replace: replace || was_triggered,
             is_settled,
         }))
     }

@@ -686,6 +686,10 @@ impl Integrator<'_> {
         if new.object.is_none() && new.deposed.is_empty() {
             return RecordWrite::Remove;
         }
+        // Removing the trigger from the code cancels a replacement that it has left pending.
+        if self.node.is_declared && !self.node.has_triggers {
+            new.set_replacement_postponed(false);
+        }
         if old == Some(&new) && !self.was_interrupted && !self.node.is_relocated {
             return RecordWrite::Keep;
         }
@@ -709,7 +713,7 @@ impl Integrator<'_> {
 fn take_resend(visited: &mut VisitedNode, object: &mut Object, resend: &Resend) {
     object.handle.set_unfinished(UnfinishedWork {
         unconfirmed: resend.unconfirmed.clone(),
-        actions: object.handle.unfinished().actions.clone(),
+        ..object.handle.unfinished().clone()
     });
     if !resend.attributes.is_empty() {
         visited.reason = Some(Reason::Unconfirmed);

@@ -7,7 +7,6 @@ use pravo_model::Address;
 use pravo_model::front_end::ReplaceTrigger;
 use pravo_model::plan::Action;
 
-use super::block_rules::BlockRules;
 use crate::diagnostics::some_of;
 use crate::plan::graph::dependencies::PlanGraph;
 
@@ -23,6 +22,10 @@ impl ReplaceTriggers {
             .push(trigger);
     }
 
+    pub(crate) fn exist_for(&self, resource: &Address) -> bool {
+        self.0.contains_key(resource)
+    }
+
     /// Whether a resource has to be replaced. Its dependencies must be decided.
     pub(crate) fn fire_for(&self, graph: &PlanGraph, resource: &Address) -> bool {
         self.0
@@ -36,7 +39,6 @@ impl ReplaceTriggers {
         &self,
         graph: &PlanGraph,
         in_scope: impl Fn(&Address) -> bool,
-        rules: &BlockRules,
         warnings: &mut Vec<Diagnostic>,
     ) -> HashMap<&Address, Vec<Address>> {
         let has_record = |address| {
@@ -46,7 +48,6 @@ impl ReplaceTriggers {
         };
         let mut fired = HashMap::<_, Vec<_>>::new();
         let mut postponed = BTreeSet::new();
-        let mut not_replaced = BTreeSet::new();
         for trigger in self
             .0
             .values()
@@ -54,11 +55,6 @@ impl ReplaceTriggers {
             .filter(|trigger| has_record(&trigger.resource) && fires(graph, trigger))
         {
             if !in_scope(&trigger.resource) {
-                // A tainted object would be destroyed without its provisioners.
-                if !rules.before_destroy(&trigger.resource, None).is_empty() {
-                    not_replaced.insert(trigger.resource.clone());
-                    continue;
-                }
                 postponed.insert(trigger.resource.clone());
             }
             fired
@@ -67,16 +63,7 @@ impl ReplaceTriggers {
                 .push(trigger.resource.clone());
         }
 
-        warnings.extend(left_out(
-            postponed,
-            "the apply taints what it leaves out, so that a later one replaces it; to keep an \
-             object, run pravo state untaint afterwards",
-        ));
-        warnings.extend(left_out(
-            not_replaced,
-            "a taint would skip the destroy-time provisioners, so later plans will not see the \
-             change; use --replace if you want the replacement",
-        ));
+        warnings.extend(left_out(postponed));
         fired.values_mut().for_each(|resources| resources.sort());
         fired
     }
@@ -100,7 +87,7 @@ fn fires(graph: &PlanGraph, trigger: &ReplaceTrigger) -> bool {
 }
 
 /// The warning about triggered `resources` that the plan leaves out, if there are any.
-fn left_out(resources: BTreeSet<Address>, help: &str) -> Option<Diagnostic> {
+fn left_out(resources: BTreeSet<Address>) -> Option<Diagnostic> {
     if resources.is_empty() {
         return None;
     }
@@ -109,5 +96,7 @@ fn left_out(resources: BTreeSet<Address>, help: &str) -> Option<Diagnostic> {
         "replace_triggered_by fires for {}, which this plan leaves out",
         some_of(&resources)
     );
+    let help = "a later apply makes the replacement; to keep an object, remove replace_triggered_by \
+                from its resource and apply";
     Some(Diagnostic::warning("plan.trigger", summary).with_help(help))
 }

@@ -69,6 +69,7 @@ fn facts<'a>(body: &'a Body, head: Option<&'a Head>) -> ResourceFacts<'a> {
         expires: false,
         requested: false,
         triggered: false,
+        has_triggers: false,
         is_cascading: false,
         stored_address: &body.address,
         must_read: false,

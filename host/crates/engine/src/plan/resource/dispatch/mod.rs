@@ -175,6 +175,7 @@ impl Dispatcher<'_> {
         draft.close_intents(id);
         let dependency_changes = uses_change(&mut draft.graph, id, &body, provider);
         draft.graph.node_mut(id).may_read = self.rules.is_due(&body, LastRead::Never, true);
+        draft.graph.node_mut(id).has_triggers = self.triggers.exist_for(&body.address);
         let node = draft.graph.node(id);
         let intents = draft.prior.intents_of(node).to_vec();
         let fingerprint = match &node.head {
@@ -193,6 +194,7 @@ impl Dispatcher<'_> {
             expires: node.expires,
             requested: self.to_replace.contains(&body.address),
             triggered: self.triggers.fire_for(&draft.graph, &body.address),
+            has_triggers: node.has_triggers,
             is_cascading: self.reads.is_cascading(&body.address),
             must_read: self.reads.is_required(&body.address)
                 || self
