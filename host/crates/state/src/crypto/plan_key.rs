@@ -12,7 +12,8 @@ use super::Seal;
 pub struct PlanKey(Seal);
 
 impl PlanKey {
-    pub(crate) fn of_state(key: &[u8; 32]) -> Self {
+    /// Derives the key from the `key` of a state that has been written to its store.
+    pub fn of_state(key: &[u8; 32]) -> Self {
         let key = blake3::derive_key("pravo sealed plan", key);
         Self(Seal::Encryption(Zeroizing::new(key)))
     }

@@ -10,10 +10,11 @@ use std::path::Path;
 use pravo_diag::Diagnostic;
 use pravo_engine::{Plan, SealedPlanFile};
 use pravo_specification::load::has_package_file_name;
-use pravo_state::Keys;
+use pravo_state::{Keys, PlanKey};
 use pravo_terraform::tree::is_source_name;
 
 use crate::loader::gitignore::RulePlacement;
+use crate::sync::Syncer;
 use crate::{CheckedPlan, Error, Loader, Workspace};
 
 const MAX_BYTES: u64 = 2 << 30;
@@ -125,6 +126,7 @@ impl Workspace {
         plan.set_provider_changes(self.provider_changes(&*view)?);
         // A plan of an empty state is valid whichever key that state gets.
         let is_empty = view.last_transaction()?.is_none();
+        let state_key = view.key();
         drop(view);
 
         let keys = self.store.keys();
@@ -138,8 +140,11 @@ impl Workspace {
         let git_rule = Some(RulePlacement::for_plan(&plan));
         let key = if is_empty {
             None
-        } else {
+        } else if Syncer::active(&self.store).is_some() {
+            // The view may have its transactions from Terraform's state alone.
             self.store.plan_key()?
+        } else {
+            Some(PlanKey::of_state(&state_key))
         };
         let bytes = match key {
             Some(key) => self.seal_plan(plan, &key)?,
