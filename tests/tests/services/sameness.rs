@@ -144,10 +144,10 @@ fn an_attachment_is_recognised_by_what_it_connects() {
     };
     root.apply();
     root.edit("first:", "second:");
-    root.pravo("apply --auto-approve --target second").exits(0);
-    root.pravo("plan")
-        .exits(1)
-        .says(&["deleting first would also delete second"]);
+    root.pravo("apply --auto-approve --target second")
+        .exits(0)
+        .prints(&["first has moved to second"]);
+    root.pravo("plan --detailed-exitcode").exits(0);
 }
 
 #[test]

@@ -139,6 +139,12 @@ fn a_workspace_that_a_colleague_deleted_is_gone_and_can_start_afresh() {
     team.colleague("workspace new preview").exits(0);
     team.colleague(APPLY).exits(0);
     team.ours("workspace select preview").exits(0);
+
+    // A bucket does not show whether the objects of the earlier state were destroyed or lost.
+    team.ours(IS_CURRENT)
+        .exits(1)
+        .says(&["another lineage", "init -migrate-state"]);
+    team.ours("init -migrate-state").exits(0);
     team.ours(IS_CURRENT).exits(0);
 }
 
