@@ -283,7 +283,7 @@ fn an_update_shows_the_effect_of_the_manifest() {
         "plan --out saved",
         0,
         &[
-            "= 3 -> null # becomes 1\n",
+            "keeps its 3 replicas",
             "\"Never\" -> null # becomes \"IfNotPresent\"\n",
             "- workingDir",
         ],
@@ -294,7 +294,7 @@ fn an_update_shows_the_effect_of_the_manifest() {
         ["namespace", "args", "cpu"]
             .iter()
             .all(|noise| !plan.contains(noise))
-            && plan.matches("becomes").count() == 2,
+            && plan.matches("becomes").count() == 1,
         "{plan}"
     );
     let summary = run(

@@ -144,7 +144,7 @@ fn a_workspace_that_a_colleague_deleted_is_gone_and_can_start_afresh() {
     team.ours(IS_CURRENT)
         .exits(1)
         .says(&["another lineage", "init -migrate-state"]);
-    team.ours("init -migrate-state").exits(0);
+    team.ours("init -migrate-state -force-copy").exits(0);
     team.ours(IS_CURRENT).exits(0);
 }
 
