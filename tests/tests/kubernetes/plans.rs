@@ -306,6 +306,7 @@ fn an_update_shows_the_effect_of_the_manifest() {
     assert!(!summary.contains("metadata"), "{summary}");
 
     new["metadata"]["namespace"] = json!("kube-public");
+    new["spec"]["replicas"] = json!(3);
     declare(&project, &resource(&new, ""));
     run(
         &project,
