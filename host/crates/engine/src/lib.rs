@@ -78,6 +78,7 @@ pub use inspect::query::Listing;
 pub use plan::{Plan, PlanFileError, SealedPlanFile, Violation};
 pub use records::commits::GitCommit;
 pub use records::later_marks::LaterMarks;
+pub use records::stored::cancel_postponed_replacement;
 pub use records::write_only::WriteOnlyUses;
 pub use run::failure::{Failure, state_diagnostic};
 pub use run::interrupt::Interrupt;

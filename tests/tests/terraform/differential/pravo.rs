@@ -88,10 +88,12 @@ impl Pravo {
     /// Only pravo remembers a triggered replacement that the targets have left out.
     pub fn drop_postponed_replacements(&self) {
         let state = self.document("show --json");
-        for record in list(&state["resources"]).filter(|record| record["status"] == "tainted") {
+        for record in list(&state["resources"]).filter(|record| record["kind"] != "data") {
             let mut command = self.directory.sandbox.command("state untaint");
             let output = command.arg(string(&record["address"])).output().unwrap();
-            Ran::from(output).exits(0);
+            if !output.status.success() {
+                Ran::from(output).exits(1).says(&["is not tainted"]);
+            }
         }
     }
 

@@ -37,7 +37,7 @@ mod record;
 pub(crate) mod renewal;
 pub(crate) mod seen;
 pub(crate) mod settings;
-mod stored;
+pub(crate) mod stored;
 pub(crate) mod unfinished;
 pub(crate) mod untyped;
 pub(crate) mod write_only;

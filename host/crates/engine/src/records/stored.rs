@@ -207,6 +207,26 @@ pub fn keep_unfinished_work(
     Ok(())
 }
 
+/// Cancels the replacement that a targeted apply has postponed. Returns whether there was one.
+///
+/// # Errors
+/// If the private bytes of the record's object are damaged.
+pub fn cancel_postponed_replacement(record: &mut state::Record) -> Result<bool, StateError> {
+    let Some(object) = &mut record.object else {
+        return Ok(false);
+    };
+    let mut handle =
+        Handle::try_from(object.private.clone()).map_err(|error| error.at(&record.address))?;
+    let mut work = handle.unfinished().clone();
+    if !work.is_replacement_postponed {
+        return Ok(false);
+    }
+    work.is_replacement_postponed = false;
+    handle.set_unfinished(work);
+    object.private = handle.encode();
+    Ok(true)
+}
+
 /// The head of a record from a backup. Anything may have happened to its object since.
 pub fn restored_head(head: state::Head) -> state::Head {
     let read_at = if head.kind == Kind::Resource {

@@ -44,7 +44,7 @@ impl RootState {
         .await
     }
 
-    /// Marks a tainted record as ready. The next plan compares it with its configuration.
+    /// Marks a tainted record as ready, or cancels its postponed replacement. The next plan compares it with its configuration.
     #[doc(hidden)]
     pub async fn untaint(&self, address: &Address) -> Result<(), Error> {
         let lock = self.writable()?.lock(UNTAINT)?;
@@ -52,7 +52,8 @@ impl RootState {
         let mut record = view
             .record(address)?
             .ok_or_else(|| no_record(address, ""))?;
-        if record.head.status != Status::Tainted {
+        let was_postponed = pravo_engine::cancel_postponed_replacement(&mut record)?;
+        if record.head.status != Status::Tainted && !was_postponed {
             let error = Diagnostic::error("state.status", format!("{address} is not tainted"));
             return Err(Error::of(error.with_help(format!(
                 "pravo why '{address}' explains a planned change"
