@@ -145,6 +145,18 @@ fn conclude(terminal: &Terminal, outcome: Outcome) -> ExitCode {
     exit::code(&outcome)
 }
 
+/// Writes the recording that `PRAVO_HTTP_RECORD` asks for, and adds any error to the `outcome` of
+/// the command.
+fn save_recording(outcome: Outcome) -> Outcome {
+    let has_failed = matches!(outcome, Err(_) | Ok(exit::Done::Failed));
+    let Err(error) = pravo_workspace::providers::save_recording(has_failed) else {
+        return outcome;
+    };
+    let mut failure = outcome.err().unwrap_or_default();
+    failure.diagnostics.extend(error.diagnostics);
+    Err(failure)
+}
+
 /// Sets up the process as the global options say, and runs `command` in it. Unless the command
 /// `stops_gracefully`, a signal ends the process immediately.
 fn run(
@@ -218,7 +230,7 @@ fn run(
         let outcome = command(startup).await;
         pravo_legacy::shutdown().await;
         signals.abort();
-        outcome
+        save_recording(outcome)
     });
     // A failed run may leave behind calls that still need the runtime's timers. They end with the
     // process, which is about to exit.

@@ -74,6 +74,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     (
         "pravo-wasm",
         &[
+            "pravo-secrets",
             "pravo-protected",
             "pravo-manifest",
             "pravo-bundled",

@@ -7,6 +7,7 @@ mod go;
 mod packages;
 mod python;
 mod rust;
+mod scenarios;
 mod served;
 mod typescript;
 mod upgrades;

@@ -9,6 +9,7 @@
 //! | Which parts of a value does its schema declare sensitive or write-only? | `schema_paths` |
 //! | Which part of a sensitive document is the actual secret? | `parts` |
 //! | How may a secret be escaped or encoded? | `spellings` |
+//! | Where does a text spell one? | `occurrences` |
 //! | Which strings does a sensitive value hold? | `secrets` |
 //! | How are they removed from text? | [`masker`] |
 //! | Has a provider copied one into another attribute? | `copies` |
@@ -22,6 +23,7 @@ mod checksums;
 pub mod classifier;
 mod copies;
 pub mod masker;
+mod occurrences;
 mod parts;
 pub mod schema_paths;
 mod secrets;
@@ -30,9 +32,10 @@ mod subscription;
 
 pub use self::checksums::checksum_attributes;
 pub use self::copies::Copies;
+pub use self::occurrences::occurrences;
 pub use self::secrets::{Secrets, overlap};
-pub use self::spellings::{encodings, spellings};
-pub use self::subscription::{Subscription, publish_credentials};
+pub use self::spellings::{LONGEST_ENCODED, all_forms, encodings, spellings};
+pub use self::subscription::{Subscription, publish_credentials, publish_declared};
 
 /// What is shown in place of a secret.
 pub const SENSITIVE: &str = "(sensitive value)";

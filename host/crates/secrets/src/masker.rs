@@ -123,7 +123,7 @@ fn without_byte_lists(text: &str) -> String {
 }
 
 /// The values in a text whose keys say that they are secret, each up to its first possible end.
-pub(crate) fn named_values(text: &str) -> impl Iterator<Item = &str> {
+pub fn named_values(text: &str) -> impl Iterator<Item = &str> {
     let mut found = parts(text);
     found.retain(|part| part.secrecy == Secrecy::Certain);
     found.sort_by_key(|part| (part.value.as_ptr(), part.value.len()));

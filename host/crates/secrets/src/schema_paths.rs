@@ -11,6 +11,28 @@ pub fn sensitive_paths(shape: Shape<'_>, value: &Value) -> Vec<Path> {
     paths
 }
 
+/// The values of the sensitive and write-only attributes in `object`. Unlike [`sensitive_paths`],
+/// this leaves out the other attributes of a set's elements.
+pub(crate) fn sensitive_values<'v>(shape: Shape<'_>, object: &'v Value) -> Vec<&'v Value> {
+    let mut values = Vec::new();
+    for (name, attribute) in shape.attributes() {
+        let value = object.attribute(name);
+        if attribute.sensitive || attribute.write_only {
+            values.push(value);
+        } else if let AttributeKind::Nested(nesting, attributes) = &attribute.kind {
+            for element in elements(*nesting, value) {
+                values.extend(sensitive_values(attributes.into(), element));
+            }
+        }
+    }
+    for (name, nested) in shape.blocks() {
+        for element in elements(nested.nesting, object.attribute(name)) {
+            values.extend(sensitive_values((&nested.block).into(), element));
+        }
+    }
+    values
+}
+
 /// Whether an attribute at any depth is sensitive or, if `write_only` is set, write-only.
 pub fn holds_secrets(shape: Shape<'_>, write_only: bool) -> bool {
     shape.attributes().any(|(_, attribute)| {

@@ -9,7 +9,6 @@ use crate::checksums::Checksum;
 use crate::classifier::Secrecy;
 use crate::masker::Masker;
 use crate::parts::parts;
-use crate::spellings::all_forms;
 use crate::{FRAGMENT, MIN_LENGTH, subscription};
 
 /// The strings in sensitive values.
@@ -58,8 +57,8 @@ impl Secrets {
         masker.mask(message)
     }
 
-    /// What a request or a response may contain: each secret and its secret parts, in every form.
-    pub fn forms(&self) -> BTreeSet<String> {
+    /// What a request or a response may contain: each secret and its secret parts.
+    pub fn texts(&self) -> BTreeSet<String> {
         let mut texts = BTreeSet::new();
         for secret in &self.0 {
             let certain = parts(secret)
@@ -67,8 +66,8 @@ impl Secrets {
                 .filter(|part| part.secrecy == Secrecy::Certain);
             texts.extend(certain.map(|part| part.value).chain([&**secret]));
         }
-        texts.retain(|text| text.len() >= FRAGMENT);
-        texts.into_iter().flat_map(all_forms).collect()
+        texts.retain(|text| text.len() >= MIN_LENGTH);
+        texts.into_iter().map(str::to_owned).collect()
     }
 
     fn push(&mut self, secret: Arc<str>) {

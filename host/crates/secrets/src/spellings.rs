@@ -7,7 +7,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use crate::FRAGMENT;
 
 /// A longer secret is a document, whose encodings would take much more memory than it does.
-const LONGEST_ENCODED: usize = 8 << 10;
+pub const LONGEST_ENCODED: usize = 8 << 10;
 
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_');
 const IN_URL: &AsciiSet = &RESERVED.remove(b'~');
@@ -62,7 +62,7 @@ pub fn encodings(secret: &[u8]) -> Vec<String> {
 }
 
 /// The spellings and the encodings.
-pub(crate) fn all_forms(secret: &str) -> impl Iterator<Item = String> + use<> {
+pub fn all_forms(secret: &str) -> impl Iterator<Item = String> + use<> {
     let encoded = (secret.len() <= LONGEST_ENCODED).then(|| encodings(secret.as_bytes()));
     spellings(secret)
         .into_iter()

@@ -7,8 +7,12 @@
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
+use pravo_model::Value;
+use pravo_model::schema::Block;
+
 use crate::Secrets;
 use crate::masker::named_values;
+use crate::schema_paths::sensitive_values;
 
 static INBOXES: Mutex<Vec<Weak<Mutex<Inbox>>>> = Mutex::new(Vec::new());
 
@@ -16,6 +20,9 @@ static INBOXES: Mutex<Vec<Weak<Mutex<Inbox>>>> = Mutex::new(Vec::new());
 struct Inbox {
     seen: HashSet<Arc<str>>,
     unread: Secrets,
+    /// The secrets that have come through [`publish_declared`].
+    seen_declared: HashSet<Arc<str>>,
+    unread_declared: Secrets,
 }
 
 /// Receives everything that is added to any [`Secrets`], until it is dropped.
@@ -33,6 +40,35 @@ impl Subscription {
     /// The secrets that no earlier call has returned.
     pub fn take(&self) -> Secrets {
         std::mem::take(&mut lock(&self.0).unread)
+    }
+
+    /// Like [`Self::take`], for the secrets that have come through [`publish_declared`]. `take`
+    /// returns them too.
+    pub fn take_declared(&self) -> Secrets {
+        std::mem::take(&mut lock(&self.0).unread_declared)
+    }
+}
+
+/// Passes on the values of the attributes that `block` declares sensitive or write-only, at any
+/// depth of `object`.
+pub fn publish_declared(block: &Block, object: &Value) {
+    let inboxes: Vec<_> = lock(&INBOXES).iter().filter_map(Weak::upgrade).collect();
+    if inboxes.is_empty() {
+        return;
+    }
+
+    let mut secrets = Secrets::default();
+    for value in sensitive_values(block.into(), object) {
+        secrets.add(value);
+    }
+    secrets.0.retain(|secret| !is_timestamp(secret));
+    for inbox in inboxes {
+        let mut inbox = lock(&inbox);
+        for secret in &secrets.0 {
+            if inbox.seen_declared.insert(Arc::clone(secret)) {
+                inbox.unread_declared.0.push(Arc::clone(secret));
+            }
+        }
     }
 }
 

@@ -57,6 +57,16 @@ pub(crate) enum StepCommand {
     Destroy,
 }
 
+impl StepCommand {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Plan => "plan",
+            Self::Apply => "apply",
+            Self::Destroy => "destroy",
+        }
+    }
+}
+
 /// What a step's specification is evaluated with. This is also stored for the clean-up.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -74,6 +84,18 @@ pub(crate) struct StepInputs {
 }
 
 impl TestDefinition {
+    /// A test without steps, in which all providers are recorded.
+    pub(crate) fn recorded() -> Self {
+        Self {
+            providers: ProviderKind::Recorded,
+            real: Vec::new(),
+            mocked: Vec::new(),
+            unique_names: false,
+            directory: None,
+            steps: Vec::new(),
+        }
+    }
+
     /// Decodes and validates a test and its steps. Each step inherits the test's inputs.
     pub(crate) fn of(file: &TestFile, written: &WrittenTest) -> Result<Self, Error> {
         let invalid = |span: Option<Span>| {
@@ -109,6 +131,17 @@ impl TestDefinition {
 }
 
 impl StepDefinition {
+    /// A step that only has to succeed.
+    pub(crate) fn new(command: StepCommand, inputs: StepInputs) -> Self {
+        Self {
+            command,
+            name: None,
+            error: None,
+            warnings: None,
+            inputs,
+        }
+    }
+
     /// Decodes and validates a step. `shared` are the inputs of its test.
     fn of(fields: &Value, shared: &StepInputs) -> Result<Self, String> {
         let step = Self {
@@ -134,11 +167,10 @@ impl StepDefinition {
     }
 
     pub(crate) fn label(&self, index: usize) -> String {
-        let command = format!("{:?}", self.command).to_lowercase();
         format!(
             "step {} ({})",
             index + 1,
-            self.name.as_ref().unwrap_or(&command)
+            self.name.as_deref().unwrap_or(self.command.name())
         )
     }
 }

@@ -11,6 +11,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use pravo_diag::codes;
 use pravo_model::plan::{Action, ResourceChange};
 use pravo_model::state::{InstanceRecord, Record, StateView};
+use pravo_workspace::scratch::ScratchState;
 use pravo_workspace::{CheckedPlan, Error, Loader, Workspace};
 use serde::{Deserialize, Serialize};
 
@@ -33,6 +34,10 @@ pub(crate) struct TestManifest {
     pub(crate) project: Option<String>,
     #[serde(default)]
     pub(crate) unique_names: bool,
+    /// Whether the test is a scenario of a provider. Nothing has checked that the names of its
+    /// objects were free, so its clean-up adopts no object, and it respects `keep`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_scenario: bool,
     /// The inputs of the steps that have begun to apply, without repetitions and with the latest
     /// first.
     pub(crate) applied: Vec<StepInputs>,
@@ -114,6 +119,19 @@ impl TestDirectory {
                 Err(error)
             }
         })
+    }
+
+    /// Opens the copy of this directory in `root`, which is a copy of this test's root.
+    pub(crate) fn open_copy_in(&self, root: &Loader) -> Result<Self, Error> {
+        let name = self.directory.file_name().unwrap_or_default();
+        let directory = root.directory().join(DIRECTORY).join(name);
+        Self::open(directory.clone())
+            .and_then(|opened| opened.ok_or_else(|| io::ErrorKind::NotFound.into()))
+            .map_err(|error| Error::file("read", &directory, &error))
+    }
+
+    pub(crate) fn state(&self) -> ScratchState {
+        ScratchState::Directory(self.directory.clone())
     }
 
     pub(crate) fn manifest(&self) -> MutexGuard<'_, TestManifest> {
@@ -219,6 +237,16 @@ impl TestManifest {
         }
     }
 
+    pub(crate) fn of_scenario(name: &str, project: &str) -> Self {
+        Self {
+            file: "scenario".to_owned(),
+            test: name.to_owned(),
+            project: Some(project.to_owned()),
+            is_scenario: true,
+            ..Self::default()
+        }
+    }
+
     /// Parses a stored manifest. Errors do not quote the file, because tags and records may be
     /// secret.
     fn decode(bytes: &[u8]) -> io::Result<Self> {
@@ -268,6 +296,23 @@ impl Leftover {
     }
 }
 
+/// A temporary directory that only its owner can enter, because it will hold a state.
+pub(crate) fn private_temporary_directory() -> Result<tempfile::TempDir, Error> {
+    tempfile::Builder::new()
+        .prefix("pravo-test-")
+        .permissions(Permissions::from_mode(0o700))
+        .tempdir()
+        .map_err(|error| {
+            Error::message(
+                "file",
+                format!(
+                    "cannot create a temporary directory: {}",
+                    pravo_diag::reason(&error)
+                ),
+            )
+        })
+}
+
 fn is_absent(error: &io::Error) -> bool {
     matches!(
         error.kind(),
@@ -294,6 +339,12 @@ mod tests {
                 .run
                 .is_some()
         );
+    }
+
+    #[test]
+    fn the_manifest_of_a_scenario_is_read() {
+        let stored = include_bytes!("../../../../tests/fixtures/format-1-scenario.test-manifest");
+        assert!(TestManifest::decode(stored).unwrap().is_scenario);
     }
 
     #[test]

@@ -7,7 +7,9 @@ use async_trait::async_trait;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_terraform::test_run::FAILED_CONDITION;
-use pravo_workspace::{CheckedPlan, Error, PlanOptions, Reviewer, Workspace, require_complete};
+use pravo_workspace::{
+    CheckedPlan, Error, Operation, PlanOptions, Reviewer, Workspace, require_complete,
+};
 
 use crate::definition::{StepCommand, StepInputs};
 use crate::durable::TestDirectory;
@@ -79,7 +81,11 @@ impl StepExecution<'_> {
             return self.review(workspace, &workspace.plan(&options).await?, attempt);
         }
 
-        let pending = workspace.lock()?.plan(&options).await?;
+        let locked = match options.import {
+            Some(_) => workspace.lock_for(Operation::Import)?,
+            None => workspace.lock()?,
+        };
+        let pending = locked.plan(&options).await?;
         self.review(workspace, pending.plan(), attempt)?;
         if !attempt.errors.is_empty() {
             return Ok(());
@@ -174,7 +180,8 @@ impl StepExecution<'_> {
     }
 
     fn refuse_takeover(&self, workspace: &Workspace, plan: &CheckedPlan) -> Result<(), Error> {
-        if self.durable.is_some() {
+        // Importing and adopting are among the things that a provider's scenario has to test.
+        if self.durable.is_some() && !self.session.is_scenario {
             takeover::refuse(self.session, workspace, plan, self.has_unique_names)
         } else {
             Ok(())

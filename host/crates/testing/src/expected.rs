@@ -48,16 +48,13 @@ impl ExpectedDiagnostic {
             .map(pravo_diag::Message::as_str)
             .collect::<Vec<_>>()
             .join("\n");
-        let is_above = |path: &str| {
-            diagnostic
-                .path
-                .strip_prefix(path)
-                .is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
-        };
         self.code
             .as_ref()
             .is_none_or(|code| *code == diagnostic.code)
-            && self.path.as_deref().is_none_or(is_above)
+            && self
+                .path
+                .as_deref()
+                .is_none_or(|path| is_within(&diagnostic.path, path))
             && self
                 .contains
                 .as_ref()
@@ -78,6 +75,12 @@ impl ExpectedDiagnostic {
             .into_iter()
             .filter_map(|(name, text)| Some((name, text.as_ref()?)))
     }
+}
+
+/// Whether an address or a path is `outer`, or a part of it.
+pub(crate) fn is_within(path: &str, outer: &str) -> bool {
+    path.strip_prefix(outer)
+        .is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
 }
 
 impl fmt::Display for ExpectedDiagnostic {

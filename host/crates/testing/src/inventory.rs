@@ -56,22 +56,27 @@ impl Inventory {
 
     /// Removes the skipped records from the test's state, and leaves their objects in place.
     pub(crate) async fn forget_skipped(&self, state: &State) -> Result<(), Error> {
-        if self.skipped.is_empty() {
-            return Ok(());
-        }
-        let intents = state.view()?.intents()?.into_iter();
-        let changes = intents
-            .filter(|intent| self.skipped.contains_key(&intent.address))
-            .map(|intent| Change::Close(intent.address, intent.deposed))
-            .chain(self.skipped.keys().cloned().map(Change::Remove))
-            .collect();
-        let writer = state.write("test")?;
-        writer.commit(changes, Vec::new()).await?;
-        writer
-            .finish(TransactionRecord::default(), Vec::new())
-            .await?;
-        Ok(())
+        forget(state, &self.skipped.keys().cloned().collect()).await
     }
+}
+
+/// Removes the records and the open intents at these addresses from a test's state.
+pub(crate) async fn forget(state: &State, addresses: &BTreeSet<Address>) -> Result<(), Error> {
+    if addresses.is_empty() {
+        return Ok(());
+    }
+    let intents = state.view()?.intents()?.into_iter();
+    let changes = intents
+        .filter(|intent| addresses.contains(&intent.address))
+        .map(|intent| Change::Close(intent.address, intent.deposed))
+        .chain(addresses.iter().cloned().map(Change::Remove))
+        .collect();
+    let writer = state.write("test")?;
+    writer.commit(changes, Vec::new()).await?;
+    writer
+        .finish(TransactionRecord::default(), Vec::new())
+        .await?;
+    Ok(())
 }
 
 /// Describes the record of another state that manages one of this record's objects, if there is

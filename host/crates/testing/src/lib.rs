@@ -17,6 +17,7 @@
 //! | Why can a test not take over an existing object? | `takeover`, `ownership` |
 //! | What is stored about real objects, and how are they destroyed? | `durable`, `clean_up` |
 //! | Which objects does a clean-up leave alone? | `inventory` |
+//! | What does `pravo provider test` add to a test? | `scenario` |
 
 #![warn(unreachable_pub)]
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
@@ -34,6 +35,7 @@ mod ownership;
 mod recordings;
 mod report;
 mod run;
+pub mod scenario;
 mod session;
 mod step;
 mod suite;

@@ -1,12 +1,11 @@
 //! The recordings of a test, one for each step.
 
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
-use pravo_diag::{Diagnostic, Flag, Subcommand, message};
+use pravo_diag::{Diagnostic, Flag, Message, Subcommand, message};
 use pravo_workspace::Error;
-use pravo_workspace::scratch::{Access, missing_writes};
-use tempfile::TempDir;
+use pravo_workspace::scratch::{Cassette, Recording, RecordingSession};
 
 use crate::report::Failure;
 
@@ -14,115 +13,99 @@ use crate::report::Failure;
 pub(crate) const DIRECTORY: &str = "recordings";
 /// A longer name of a test is shortened in the name of its directory.
 const LONGEST_NAME: usize = 60;
-const MAX_BYTES: u64 = 256 << 20;
 
 pub(crate) struct Recordings {
     directory: PathBuf,
-    /// The requests of this run.
-    sent: TempDir,
+    session: RecordingSession,
     is_recording: bool,
 }
 
-impl Recordings {
-    pub(crate) fn new(file: &Path, test: &str, is_recording: bool) -> Result<Self, Error> {
-        let directory = file
-            .with_file_name(DIRECTORY)
-            .join(file.file_stem().unwrap_or_default())
-            .join(directory_name(test));
-        let sent = tempfile::tempdir()
-            .map_err(|error| Error::file("create a temporary directory for", &directory, &error))?;
-        Ok(Self {
-            directory,
-            sent,
-            is_recording,
-        })
-    }
+/// The recording of one step, while that step runs.
+pub(crate) struct OpenRecording {
+    pub(crate) cassette: Cassette,
+    /// The file's contents, which are empty while the step is being recorded.
+    pub(crate) recording: Recording,
+}
 
-    /// How the providers of a step reach their services: by recording, or by replaying a recording.
-    pub(crate) fn access(&self, step: usize) -> Result<Access, Error> {
-        let StepFiles { recording, sent } = self.files(step);
-        if self.is_recording {
-            return Ok(Access::Record(sent));
-        }
-        if !recording.exists() {
-            let error = Diagnostic::error(
-                "test.recording",
-                format!("there is no recording {}", recording.display()),
-            );
-            return Err(Error::of(error.with_help(message!(
-                "{} makes it, with the real services",
-                Subcommand::Test.with_flag(Flag::Record)
-            ))));
-        }
-        Ok(Access::Replay { recording, sent })
-    }
-
-    /// Fails if a replay has omitted a recorded write.
-    pub(crate) fn check(&self, step: usize) -> Result<(), Failure> {
-        let StepFiles { recording, sent } = self.files(step);
-        let missing = if self.is_recording || !sent.exists() {
-            Vec::new()
-        } else {
-            missing_writes(&recording, &sent)?
-        };
+impl OpenRecording {
+    /// Fails with this `help` if a replay has omitted a recorded write.
+    pub(crate) fn check_writes(&self, help: impl Into<Message>) -> Result<(), Failure> {
+        let missing = self.recording.missing_writes(&self.cassette.exchanges());
         if missing.is_empty() {
             return Ok(());
         }
-        let error = Diagnostic::error(
-            "test.recording",
-            "these requests were recorded, but not sent",
-        )
-        .with_detail(missing.join("\n"));
-        Err(
-            Failure::new("it differs from its recording").with_errors([Error::of(
-                error.with_help(message!(
-                    "if that is intended, run {}",
-                    Subcommand::Test.with_flag(Flag::Record)
-                )),
-            )]),
-        )
+        let summary = "these requests were recorded, but not sent";
+        let error = Diagnostic::error("test.recording", summary)
+            .with_detail(missing.join("\n"))
+            .with_help(help);
+        Err(Failure::new("it differs from its recording").with_errors([Error::of(error)]))
+    }
+}
+
+impl Recordings {
+    pub(crate) fn new(file: &Path, test: &str, is_recording: bool) -> Self {
+        Self {
+            directory: directory_of_test(file, test),
+            session: RecordingSession::of_test(),
+            is_recording,
+        }
+    }
+
+    /// Starts to record or to replay a step.
+    pub(crate) fn open(&self, step: usize) -> Result<OpenRecording, Error> {
+        let file = self.file(step);
+        if self.is_recording {
+            return Ok(OpenRecording {
+                cassette: self.session.record(&file),
+                recording: Recording::default(),
+            });
+        }
+
+        if !file.exists() {
+            let summary = format!("there is no recording {}", file.display());
+            let help = message!(
+                "{} makes it, with the real services",
+                Subcommand::Test.with_flag(Flag::Record)
+            );
+            return Err(Error::of(
+                Diagnostic::error("test.recording", summary).with_help(help),
+            ));
+        }
+        let recording =
+            Recording::read(&file).map_err(|error| Error::file("replay", &file, &error))?;
+        Ok(OpenRecording {
+            cassette: self.session.play(recording.clone()),
+            recording,
+        })
+    }
+
+    /// See [`RecordingSession::note_failure`].
+    pub(crate) fn note_failure(&self) {
+        self.session.note_failure();
     }
 
     /// Replaces the recordings with those of this run.
     pub(crate) fn save(&self, steps: usize) -> Result<(), Error> {
-        let save = || {
-            fs::create_dir_all(&self.directory)?;
-            for StepFiles { recording, sent } in (0..steps).map(|step| self.files(step)) {
-                // A step that fails as expected may have loaded no provider.
-                let bytes = if sent.exists() {
-                    pravo_files::read_bytes(&sent, MAX_BYTES)?
-                } else {
-                    Vec::new()
-                };
-                pravo_files::replace(&recording, &bytes)?;
-            }
+        self.session.save()?;
 
-            // Remove the recordings of steps that the test no longer has.
-            let mut surplus = (steps..)
-                .map(|step| self.files(step))
-                .take_while(|files| files.recording.exists());
-            surplus.try_for_each(|files| fs::remove_file(files.recording))
-        };
-        save().map_err(|error: io::Error| {
-            Error::file("write the recordings in", &self.directory, &error)
-        })
+        // Remove the recordings of steps that the test no longer has.
+        let files = (steps..).map(|step| self.file(step));
+        for surplus in files.take_while(|file| file.exists()) {
+            fs::remove_file(&surplus).map_err(|error| Error::file("remove", &surplus, &error))?;
+        }
+        Ok(())
     }
 
-    fn files(&self, step: usize) -> StepFiles {
-        let name = format!("{}.jsonl", step + 1);
-        StepFiles {
-            recording: self.directory.join(&name),
-            sent: self.sent.path().join(&name),
-        }
+    fn file(&self, step: usize) -> PathBuf {
+        self.directory.join(format!("{}.jsonl", step + 1))
     }
 }
 
-/// The two files with the requests of one step.
-struct StepFiles {
-    /// The recording that is kept next to the test file.
-    recording: PathBuf,
-    /// A temporary file with the requests of this run.
-    sent: PathBuf,
+/// The directory for the recordings of the `test` in `file`.
+pub(crate) fn directory_of_test(file: &Path, test: &str) -> PathBuf {
+    file.with_file_name(DIRECTORY)
+        .join(file.file_stem().unwrap_or_default())
+        .join(directory_name(test))
 }
 
 /// The name of the directory for a test's recordings. Different tests never share a directory, even

@@ -6,11 +6,11 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
-use pravo_diag::message;
+use pravo_diag::{Flag, Subcommand, message};
 use pravo_specification::test::{TestFile, WrittenTest};
 use pravo_state::MemoryStore;
 use pravo_workspace::scratch::{Access, ScratchState};
-use pravo_workspace::{Error, Loader};
+use pravo_workspace::{Error, Loader, PlanOptions};
 
 use crate::clean_up;
 use crate::definition::{ProviderKind, TestDefinition};
@@ -20,7 +20,7 @@ use crate::ownership::Ownership;
 use crate::recordings::{self, Recordings};
 use crate::report::{Failure, Outcome, TestReport, locate};
 use crate::session::{Installation, TestSession, deployed_objects};
-use crate::step::StepRun;
+use crate::step::{StepRun, WrittenExpectations};
 use crate::suite::Options;
 
 pub(crate) struct TestRun<'a> {
@@ -64,9 +64,8 @@ impl TestRun<'_> {
         let name = &self.written.name;
         let root = self.root.directory();
         let is_recorded = self.test.providers == ProviderKind::Recorded;
-        let recordings = is_recorded
-            .then(|| Recordings::new(&root.join(self.path), name, self.options.record))
-            .transpose()?;
+        let recordings =
+            is_recorded.then(|| Recordings::new(&root.join(self.path), name, self.options.record));
         // Providers may send the project ID, so a replay needs the one that was recorded.
         let project = is_recorded.then(|| {
             format!(
@@ -142,8 +141,10 @@ impl TestRun<'_> {
         for (index, (step, written)) in self.test.steps.iter().zip(&self.written.steps).enumerate()
         {
             let run = StepRun {
-                file: self.file,
-                test: self.written,
+                expectations: Some(WrittenExpectations {
+                    file: self.file,
+                    test: self.written,
+                }),
                 step,
                 earlier: &results,
                 uncertain: &uncertain,
@@ -202,16 +203,24 @@ impl TestRun<'_> {
             }
         };
         check_interrupt()?;
-        let access = match recordings {
-            Some(recordings) => recordings.access(run.earlier.len())?,
+        let open = recordings
+            .map(|recordings| recordings.open(run.earlier.len()))
+            .transpose()?;
+        let access = match &open {
+            Some(open) => Access::Cassette(open.cassette.clone()),
             None if run.durable.is_some() => Access::Real,
             None => Access::Nothing,
         };
-        let result = run.run(access, attempt).await;
+        let result = run.run(PlanOptions::default(), access, attempt).await;
         check_interrupt()?;
         let result = result?;
-        if let Some(recordings) = recordings {
-            recordings.check(run.earlier.len())?;
+
+        if let Some((recordings, open)) = recordings.zip(open) {
+            let record = Subcommand::Test.with_flag(Flag::Record);
+            open.check_writes(message!("if that is intended, run {}", record))?;
+            if !attempt.errors.is_empty() {
+                recordings.note_failure();
+            }
         }
         Ok(result)
     }

@@ -15,6 +15,7 @@ use pravo_workspace::{Error, Loader, Parameters, VariableFile, VariableOption};
 use serde_json::Value as Json;
 
 use crate::definition::{ProviderKind, StepInputs, TestDefinition};
+use crate::durable::TestDirectory;
 use crate::mock::{Mocks, RealProviders, Settings};
 use crate::ownership::Ownership;
 use crate::tftest::RunInputs;
@@ -102,6 +103,8 @@ pub(crate) struct TestSession {
     pub(crate) state: ScratchState,
     pub(crate) project: Option<String>,
     pub(crate) ownership: Option<Arc<Ownership>>,
+    /// Whether the steps are those of a provider's scenario.
+    pub(crate) is_scenario: bool,
 }
 
 impl TestSession {
@@ -122,7 +125,26 @@ impl TestSession {
             state,
             project: None,
             ownership: None,
+            is_scenario: false,
         }
+    }
+
+    /// Rebuilds the session of a test from the manifest in its directory.
+    pub(crate) fn of_directory(root: &Loader, durable: &TestDirectory) -> Result<Self, Error> {
+        let manifest = durable.manifest();
+        let directory = root.directory().join(&manifest.installation);
+        let directory: PathBuf = directory.components().collect();
+        let installation = Installation::load(root, &directory)?;
+        Ok(Self {
+            project: manifest.project.clone(),
+            is_scenario: manifest.is_scenario,
+            ..Self::new(
+                root,
+                installation,
+                manifest.unmocked.clone(),
+                durable.state(),
+            )
+        })
     }
 
     /// Prepares the mocks, and returns the loader for one step or for the clean-up.
@@ -137,11 +159,12 @@ impl TestSession {
             .set(Settings::decode(&from_json(&inputs.mock)).map_err(Error::of)?)
             .map_err(Error::of)?;
 
-        let overlay = inputs
-            .files
-            .iter()
-            .map(|(name, text)| (source.join(name), text.as_str()))
-            .collect();
+        let loader = with_inputs(
+            self.installation.loader.clone(),
+            &self.root,
+            inputs,
+            &source,
+        );
         let scratch = Scratch {
             state: self.state.clone(),
             source,
@@ -155,15 +178,11 @@ impl TestSession {
             access,
             project: self.project.clone(),
             is_clean_up,
+            is_scenario: self.is_scenario,
             create_guard: self.ownership.clone().map(|ownership| ownership as _),
         };
 
-        Ok(self
-            .installation
-            .loader
-            .clone()
-            .with_parameters(parameters(&self.root, inputs))
-            .with_overlay(overlay)
+        Ok(loader
             .with_test_run(inputs.run.as_ref().map(RunInputs::selection))
             .with_scratch(scratch))
     }
@@ -261,6 +280,21 @@ pub(crate) fn deployed_objects<'i>(
         ownership.add(deployed.owner, &deployed.type_name, deployed.object);
     }
     Ok(ownership)
+}
+
+/// Adds the tags, variables and files of a step to `loader`. `source` is the directory of the step's
+/// specification.
+pub(crate) fn with_inputs(
+    loader: Loader,
+    root: &Loader,
+    inputs: &StepInputs,
+    source: &Path,
+) -> Loader {
+    let files = inputs.files.iter();
+    let overlay = files.map(|(name, text)| (source.join(name), text.as_str()));
+    loader
+        .with_parameters(parameters(root, inputs))
+        .with_overlay(overlay.collect())
 }
 
 /// The root's parameters, with the variables, tags and policies of a step.

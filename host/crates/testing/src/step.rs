@@ -27,9 +27,16 @@ const SETUP_ERRORS: [&str; 6] = [
     codes::ENGINE_INTERRUPTED,
 ];
 
-pub(crate) struct StepRun<'a> {
+/// The test in CUE that has the `expect` of a step.
+#[derive(Clone, Copy)]
+pub(crate) struct WrittenExpectations<'a> {
     pub(crate) file: &'a TestFile,
     pub(crate) test: &'a WrittenTest,
+}
+
+pub(crate) struct StepRun<'a> {
+    /// `None` for a step that a scenario only implies.
+    pub(crate) expectations: Option<WrittenExpectations<'a>>,
     pub(crate) step: &'a StepDefinition,
     /// The results of the steps before it.
     pub(crate) earlier: &'a [StepResult],
@@ -45,17 +52,22 @@ impl StepRun<'_> {
     /// Runs the step, checks its errors, its `expect` and its warnings, and returns the result that
     /// later steps can refer to.
     ///
-    /// After an apply without errors, a second plan must be empty. The result is collected only if
-    /// this step has an `expect` or the file mentions `result`, since that costs an evaluation.
+    /// After an apply without errors, a second plan must be empty. A scenario runs that plan itself,
+    /// because the plan has its own recording. The result is collected only if this step has
+    /// an `expect` or the file mentions `result`, since that costs an evaluation.
     pub(crate) async fn run(
         &self,
+        options: PlanOptions,
         access: Access,
         attempt: &mut StepAttempt,
     ) -> Result<StepResult, Failure> {
-        let expects = self
-            .file
-            .expects(self.test, self.earlier)
-            .map_err(Error::from)?;
+        let expects = match self.expectations {
+            Some(written) => written
+                .file
+                .expects(written.test, self.earlier)
+                .map_err(Error::from)?,
+            None => false,
+        };
         let loader = self.session.loader(&self.step.inputs, access, false)?;
         self.session.check_inputs(&self.step.inputs)?;
         let workspace = match loader.open_with(self.step.command == StepCommand::Destroy) {
@@ -77,36 +89,29 @@ impl StepRun<'_> {
             session: self.session,
             durable: self.durable,
         };
-        execution
-            .run(&workspace, PlanOptions::default(), attempt)
-            .await;
+        execution.run(&workspace, options, attempt).await;
         self.check_errors(attempt)?;
         let Some(plan) = &attempt.plan else {
             return self.without_plan(expects);
         };
 
-        let is_needed = expects || self.file.mentions("result");
-        let result = if is_needed {
-            found::collect(
-                self.file,
-                &workspace,
-                plan,
-                attempt.is_applied,
-                &attempt.doubts,
-            )
-            .await?
-        } else {
-            found::nothing()
-        };
-        if expects {
-            self.compare(&result, &attempt.doubts)?;
+        let mut result = found::nothing();
+        if let Some(written) = self.expectations
+            && (expects || written.file.mentions("result"))
+        {
+            let doubts = &attempt.doubts;
+            result =
+                found::collect(written.file, &workspace, plan, attempt.is_applied, doubts).await?;
+            if expects {
+                self.compare(written, &result, doubts)?;
+            }
         }
 
         // What counts after an apply is whether the checks hold for the resulting objects.
         let has_applied_cleanly = attempt.is_applied && attempt.errors.is_empty();
         let failed_checks = if self.step.command == StepCommand::Plan {
             Some(failed_checks(plan))
-        } else if has_applied_cleanly {
+        } else if has_applied_cleanly && !self.session.is_scenario {
             let second_plan = check_second_plan(&workspace).await?;
             (self.step.command == StepCommand::Apply).then(|| failed_checks(&second_plan))
         } else {
@@ -280,10 +285,15 @@ impl StepRun<'_> {
     }
 
     /// Compares `result` with the step's `expect`, and fails with the mismatches in source order.
-    fn compare(&self, result: &StepResult, doubts: &ReplacementDoubts) -> Result<(), Failure> {
-        let mut mismatches = self
+    fn compare(
+        &self,
+        written: WrittenExpectations<'_>,
+        result: &StepResult,
+        doubts: &ReplacementDoubts,
+    ) -> Result<(), Failure> {
+        let mut mismatches = written
             .file
-            .compare(self.test, self.earlier, result)
+            .compare(written.test, self.earlier, result)
             .map_err(Error::from)?;
         if mismatches.is_empty() {
             return Ok(());
@@ -291,7 +301,7 @@ impl StepRun<'_> {
         mismatches.sort_by_key(|mismatch| mismatch.span.map(|span| (span.file.0, span.start)));
         let mismatches = mismatches
             .into_iter()
-            .map(|mismatch| (locate(self.file.sources(), mismatch.span), mismatch))
+            .map(|mismatch| (locate(written.file.sources(), mismatch.span), mismatch))
             .collect();
         let unknown = doubts.changes.keys().chain(doubts.earlier.keys()).next();
         let note = unknown
@@ -325,7 +335,7 @@ fn codes(found: &[Error]) -> String {
 }
 
 /// Plans again after an apply, with a full refresh, and fails unless that plan is empty.
-async fn check_second_plan(workspace: &Workspace) -> Result<CheckedPlan, Failure> {
+pub(crate) async fn check_second_plan(workspace: &Workspace) -> Result<CheckedPlan, Failure> {
     let options = PlanOptions {
         refresh: Some(Refresh::All),
         ..PlanOptions::default()

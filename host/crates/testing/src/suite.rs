@@ -81,11 +81,11 @@ enum TestKind {
     Terraform(tftest::TfTestFile),
 }
 
-struct SelectedCueTest {
-    file: Arc<TestFile>,
+pub(crate) struct SelectedCueTest {
+    pub(crate) file: Arc<TestFile>,
     /// Its position in the file.
-    index: usize,
-    test: TestDefinition,
+    pub(crate) index: usize,
+    pub(crate) test: TestDefinition,
 }
 
 impl Suite {
@@ -356,6 +356,17 @@ impl Suite {
     }
 }
 
+/// All tests in CUE that a root has, each with the path of its file relative to the root.
+pub(crate) fn cue_tests(root: &Loader) -> Result<Vec<(PathBuf, SelectedCueTest)>, Error> {
+    let mut tests = Vec::new();
+    for path in test_files(root)? {
+        for test in read(root, &path, |_| true)? {
+            tests.push((path.clone(), test));
+        }
+    }
+    Ok(tests)
+}
+
 fn cue_entries(
     root: &Loader,
     named: &[PathBuf],
@@ -363,7 +374,7 @@ fn cue_entries(
 ) -> Result<Vec<SuiteEntry>, Error> {
     let mut entries = Vec::new();
     for path in selected_files(root, named)? {
-        let tests = match read(root, &path, pattern) {
+        let tests = match read(root, &path, |name| pattern.is_match(name)) {
             Ok(tests) => tests
                 .into_iter()
                 .map(|test| Ok(TestKind::Cue(Box::new(test))))
@@ -420,8 +431,8 @@ fn is_test(name: &str) -> bool {
     name.ends_with(SUFFIX) && !name.starts_with(['.', '_'])
 }
 
-/// The test files relative to the root, sorted. If any are named, only those.
-fn selected_files(root: &Loader, named: &[PathBuf]) -> Result<BTreeSet<PathBuf>, Error> {
+/// The test files relative to the root, sorted.
+fn test_files(root: &Loader) -> Result<BTreeSet<PathBuf>, Error> {
     let mut all = BTreeSet::new();
     for directory in ["", DIRECTORY]
         .map(Path::new)
@@ -446,7 +457,12 @@ fn selected_files(root: &Loader, named: &[PathBuf]) -> Result<BTreeSet<PathBuf>,
                 .map(|name| directory.join(name)),
         );
     }
+    Ok(all)
+}
 
+/// Like `test_files`, but fails if there are none. If any are named, returns only those.
+fn selected_files(root: &Loader, named: &[PathBuf]) -> Result<BTreeSet<PathBuf>, Error> {
+    let all = test_files(root)?;
     let help =
         format!("tests are in files named *{SUFFIX}, in the root's directory or in {DIRECTORY}/");
     let missing =
@@ -476,8 +492,12 @@ fn selected_files(root: &Loader, named: &[PathBuf]) -> Result<BTreeSet<PathBuf>,
     }
 }
 
-/// Loads a test file in CUE, and decodes the tests whose names match `pattern`.
-fn read(root: &Loader, path: &Path, pattern: &Regex) -> Result<Vec<SelectedCueTest>, Error> {
+/// Loads a test file in CUE, and decodes the tests whose names pass `is_selected`.
+fn read(
+    root: &Loader,
+    path: &Path,
+    is_selected: impl Fn(&str) -> bool,
+) -> Result<Vec<SelectedCueTest>, Error> {
     let reader =
         Reader::within(root.directory(), Tags::default(), root.scope())?.with_store(root.modules());
     let file = Arc::new(TestFile::load(
@@ -489,7 +509,7 @@ fn read(root: &Loader, path: &Path, pattern: &Regex) -> Result<Vec<SelectedCueTe
         .tests
         .iter()
         .enumerate()
-        .filter(|(_, written)| pattern.is_match(&written.name));
+        .filter(|(_, written)| is_selected(&written.name));
     matching
         .map(|(index, written)| {
             Ok(SelectedCueTest {

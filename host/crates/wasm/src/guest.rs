@@ -164,6 +164,8 @@ pub(crate) struct CallState {
     pub(crate) refused_removal: Option<String>,
     /// The object that the guest has saved last.
     pub(crate) checkpoint: Option<crate::bindings::types::Object>,
+    /// Set while the guest applies a change.
+    pub(crate) checkpoint_type: Option<crate::provider::CheckpointType>,
 }
 
 /// The guest needs a capability that it was not granted.

@@ -75,6 +75,7 @@ pub(crate) struct CallOptions {
     pub(crate) progress: Option<Progress>,
     /// The time limit that the resource type asks for.
     pub(crate) seconds: Option<u64>,
+    pub(crate) checkpoint_type: Option<crate::provider::CheckpointType>,
 }
 
 /// The provider's encoded configuration.
@@ -279,6 +280,7 @@ impl InstancePool {
             caller,
             progress,
             seconds,
+            checkpoint_type,
         } = call_options;
         let limits = self.shared.limits.clone().for_apply(seconds);
         instance.set_call_limits(&limits);
@@ -291,6 +293,7 @@ impl InstancePool {
             is_terraform,
             meter: meter.clone(),
             progress,
+            checkpoint_type,
             ..CallState::default()
         };
 

@@ -8,6 +8,7 @@
 //! every SDK, and when the component is served to Terraform.
 
 mod apply;
+mod checkpoint;
 mod encoding;
 mod identity;
 mod list;
@@ -30,6 +31,7 @@ use pravo_model::specification::Kind;
 use pravo_model::{Address, Path, PathStep, Value};
 use pravo_net::activity::Caller;
 
+pub(crate) use self::checkpoint::CheckpointType;
 use self::encoding::{configuration_type, reply_without_value, wire_kind};
 use crate::bindings::types;
 use crate::convert::outcome;
@@ -389,6 +391,7 @@ impl Provider for WasmProvider {
             .0?;
         outcome(answer, |bytes| {
             self.decode_result(bytes, object_type.kind, Some(object_type.block), &[config])
+                .inspect(|data| object_type.publish_secrets(data))
         })
         .map_err(|what| self.invalid(&operation, &what))
     }

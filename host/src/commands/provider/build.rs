@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use pravo_authoring::Project;
 use pravo_diag::{Diagnostic, SourceMap};
+use pravo_testing::scenario::ScenarioMode;
 
-use super::scenarios::Release;
 use super::{inspect, scenarios};
 use crate::context::CommandContext;
 use crate::exit::{Failure, Outcome};
@@ -23,12 +23,12 @@ pub(super) async fn test(
     context: &CommandContext,
     directory: &Path,
     from: Option<&str>,
-    mode: scenarios::ScenarioMode,
+    mode: ScenarioMode,
 ) -> Outcome {
     let project = open_to_build(context, directory)?;
     // The earlier release is loaded first, because the build may overwrite its file.
     let earlier = match from {
-        Some(name) => Some(Release::load(context, name).await?),
+        Some(name) => Some(scenarios::load_release(context, name).await?),
         None => None,
     };
     let component = project.test_and_build().map_err(Failure::of)?;
@@ -36,10 +36,11 @@ pub(super) async fn test(
     scenarios::run(
         context,
         &context.directory().join(directory),
-        &Release::load(context, &component.to_string_lossy()).await?,
+        &scenarios::load_release(context, &component.to_string_lossy()).await?,
         earlier.as_ref(),
         mode,
-    )?;
+    )
+    .await?;
     describe_component(context, &component).await
 }
 

@@ -5,6 +5,7 @@ mod component;
 mod create;
 mod docs;
 mod inspect;
+mod needs_advice;
 mod publish;
 mod scenarios;
 mod serve;
@@ -14,8 +15,8 @@ use std::path::PathBuf;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Subcommand, ValueHint};
 use pravo_authoring::Language;
+use pravo_testing::scenario::ScenarioMode;
 
-use self::scenarios::ScenarioMode;
 use crate::context::CommandContext;
 use crate::exit::Outcome;
 use crate::render::schema::Markup;

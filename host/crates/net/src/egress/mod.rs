@@ -57,7 +57,9 @@ use pravo_model::opaque_arc::OpaqueArc;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
-pub use self::cassette::Cassette;
+pub use self::cassette::{
+    Cassette, Exchange, RecordedRequest, Recording, RecordingSession, SaveError,
+};
 pub use self::files::{BodyFiles, PendingFile};
 pub use self::message::{Body, Headers, Request, Response, TlsOptions};
 pub use self::missing::ApprovalRules;

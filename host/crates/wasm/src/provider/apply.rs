@@ -13,8 +13,8 @@ use pravo_net::egress::{Effect, Phase};
 
 use super::WasmProvider;
 use super::identity::Identity;
-use crate::bindings::{checkpoint, types};
-use crate::guest::{CallState, Guest};
+use crate::bindings::types;
+use crate::guest::CallState;
 use crate::pool::{CallOptions, GuestCall};
 use crate::terraform;
 
@@ -74,6 +74,7 @@ impl WasmProvider {
         let call_options = CallOptions {
             progress: Some(progress),
             seconds: schema.and_then(|schema| schema.apply_seconds),
+            checkpoint_type: Some(super::CheckpointType::new(&typed, type_name)),
             ..self.call_options(Phase::Apply)
         };
         let name = type_name.to_owned();
@@ -228,13 +229,6 @@ fn interruption(reply: Reply<CurrentObject>) -> ProviderFailure {
             message: "the provider applied a plan without a result".into(),
             detail: Message::default(),
         },
-    }
-}
-
-impl checkpoint::Host for Guest {
-    async fn save(&mut self, value: Vec<u8>, private: Vec<u8>) -> wasmtime::Result<()> {
-        self.call.checkpoint = Some(types::Object { value, private });
-        Ok(())
     }
 }
 

@@ -22,6 +22,14 @@ pub(super) struct ObjectType<'a> {
     pub block: &'a Block,
 }
 
+impl ObjectType<'_> {
+    /// Tells the log and recordings of the sensitive values in an object of this type, even if the
+    /// engine goes on to reject the object.
+    pub(super) fn publish_secrets(self, object: &Value) {
+        pravo_secrets::publish_declared(self.block, object);
+    }
+}
+
 impl WasmProvider {
     /// Looks up a resource type, data source or ephemeral in the schema.
     pub(super) fn object_type<'a>(
@@ -72,6 +80,7 @@ impl WasmProvider {
         config: &Value,
         object_type: ObjectType<'_>,
     ) -> Result<Vec<u8>, ProviderFailure> {
+        object_type.publish_secrets(config);
         if self.terraform().is_some() {
             let completed = with_blocks(config, object_type.block);
             return self.encode(operation, &completed, object_type.kind);
@@ -122,8 +131,10 @@ impl WasmProvider {
         answer: types::ObjectOutcome,
     ) -> Called<CurrentObject> {
         let current = |object: types::Object| {
+            let value = self.decode_object(&object.value, object_type, sent)?;
+            object_type.publish_secrets(&value);
             Ok(CurrentObject {
-                value: self.decode_object(&object.value, object_type, sent)?,
+                value,
                 private: object.private,
             })
         };
@@ -182,6 +193,7 @@ impl WasmProvider {
     ) -> Called<OpenedEphemeral> {
         let opened = |opened: types::Opened| {
             let value = self.decode_result(&opened.value, object_type.kind, None, sent)?;
+            object_type.publish_secrets(&value);
             Ok(OpenedEphemeral {
                 value,
                 private: opened.private,

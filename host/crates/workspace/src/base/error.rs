@@ -137,6 +137,12 @@ impl From<ProviderFailure> for Error {
     }
 }
 
+impl From<pravo_net::egress::SaveError> for Error {
+    fn from(error: pravo_net::egress::SaveError) -> Self {
+        Self::file("write the recording", &error.file, &error.cause)
+    }
+}
+
 impl From<pravo_registry::Error> for Error {
     fn from(error: pravo_registry::Error) -> Self {
         Self::registry(&error)

@@ -38,6 +38,9 @@ pub struct Scratch {
     /// Whether the root's resources, policies and `$forget` are ignored, so that a destroy deletes
     /// every object in the state.
     pub is_clean_up: bool,
+    /// Whether this is a scenario of a provider. Its providers run as they would in a real root:
+    /// they may write files next to a recording, and their plans are not adapted to the test.
+    pub is_scenario: bool,
     /// If the test creates real objects, those that it must not take over.
     pub create_guard: Option<Arc<dyn CreateGuard>>,
 }
@@ -54,13 +57,8 @@ pub enum ScratchState {
 pub enum Access {
     /// Only the clock and random numbers.
     Nothing,
-    /// Requests are answered from `recording`, and logged to `sent`.
-    Replay {
-        recording: PathBuf,
-        sent: PathBuf,
-    },
-    /// The real services, with requests recorded in this file.
-    Record(PathBuf),
+    /// The responses in a recording, or the real services while the cassette records.
+    Cassette(Cassette),
     Real,
 }
 
@@ -101,8 +99,7 @@ impl Scratch {
     pub(crate) fn has_real_objects(&self, root: &Root) -> bool {
         let is_real =
             |package: &str| package == BUILTIN_PROVIDER || self.unmocked.contains(package);
-        matches!(self.access, Access::Real | Access::Record(_))
-            && root.terraform_providers().into_iter().all(is_real)
+        self.access.reaches_services() && root.terraform_providers().into_iter().all(is_real)
     }
 }
 
@@ -130,19 +127,19 @@ impl ScratchState {
 }
 
 impl Access {
-    /// Opens the recording that requests are answered from or written to, if the test has one.
-    pub(crate) fn cassette(&self) -> Result<Option<Cassette>, Error> {
-        let (cassette, verb, file) = match self {
-            Self::Nothing | Self::Real => return Ok(None),
-            Self::Replay { recording, sent } => (
-                Cassette::play(recording).and_then(|playing| playing.recording_to(sent)),
-                "replay",
-                recording,
-            ),
-            Self::Record(file) => (Cassette::record(file), "record to", file),
-        };
-        cassette
-            .map(Some)
-            .map_err(|error| Error::file(verb, file, &error))
+    /// The cassette that answers or records requests, if the test has one.
+    pub(crate) fn cassette(&self) -> Option<Cassette> {
+        match self {
+            Self::Cassette(cassette) => Some(cassette.clone()),
+            Self::Nothing | Self::Real => None,
+        }
+    }
+
+    fn reaches_services(&self) -> bool {
+        match self {
+            Self::Nothing => false,
+            Self::Cassette(cassette) => !cassette.is_playing(),
+            Self::Real => true,
+        }
     }
 }

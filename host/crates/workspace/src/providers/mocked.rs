@@ -1,6 +1,5 @@
 //! The providers of a test: mocks, and those from the lock file that it runs.
 
-use std::path::Path as FilePath;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -13,7 +12,6 @@ use pravo_model::provider::{
 use pravo_model::schema::ProviderSchema;
 use pravo_model::settings::Connection;
 use pravo_model::{Location, LocationOverride, Path, Value};
-use pravo_net::egress::Cassette;
 use pravo_registry::{Package, Requirement};
 use pravo_terraform::test_run::MOCK_BINDING;
 
@@ -26,15 +24,18 @@ use crate::{Error, Loader};
 /// `required` lists the providers that the test runs instead of mocking them. Next to mocks, only a
 /// component with no grant but the clock and random numbers may run. In a recording or a replay,
 /// all requests have to pass through pravo, and no file may be written. A test with real providers
-/// has no such limits, and a pull request is always refused.
+/// and a provider's scenario have no such limits, and a pull request is always refused.
 pub(crate) fn check_unmocked(
     loader: &Loader,
-    access: &Access,
+    scratch: &Scratch,
     required: &[Requirement],
 ) -> Result<(), Error> {
     loader
         .trust()
         .require_review("run a test with providers that are not mocks")?;
+    if scratch.is_scenario {
+        return Ok(());
+    }
     let lock = loader.read_lock()?.unwrap_or_default();
 
     for requirement in required {
@@ -54,7 +55,7 @@ pub(crate) fn check_unmocked(
             ))
         };
 
-        match access {
+        match scratch.access {
             Access::Nothing
                 if component.is_none_or(|locked| !is_contained(&locked.approved_anywhere())) =>
             {
@@ -65,7 +66,7 @@ pub(crate) fn check_unmocked(
                     help.into(),
                 );
             }
-            Access::Replay { .. } | Access::Record(_) => {
+            Access::Cassette(_) => {
                 let uses_gateway = requirement
                     .allows
                     .iter()
@@ -110,12 +111,6 @@ fn is_contained(grants: &Grants) -> bool {
         ..grants.clone()
     }
     .is_empty()
-}
-
-/// The write requests of a recording that were not sent in its replay.
-pub fn missing_writes(recording: &FilePath, sent: &FilePath) -> Result<Vec<String>, Error> {
-    Cassette::missing_writes(recording, sent)
-        .map_err(|error| Error::file("read the recording", recording, &error))
 }
 
 /// Passes each question to the mocks or to the locked providers, depending on its package.
@@ -164,17 +159,23 @@ impl Providers for TestProviders {
         self.of_instance(binding).location(binding, config)
     }
 
-    /// The connection is deliberately not passed on. It tells a plan which objects it may skip, but
-    /// the plans of a test read either all objects or none.
-    fn connection(&self, _: &ProviderBinding, _: &Value) -> Connection {
-        Connection::default()
+    /// The connection tells a plan which objects it may skip. Only a scenario gets it, because the
+    /// plans of other tests read either all objects or none.
+    fn connection(&self, binding: &ProviderBinding, config: &Value) -> Connection {
+        if self.scratch.is_scenario {
+            self.of_instance(binding).connection(binding, config)
+        } else {
+            Connection::default()
+        }
     }
 
     fn facts(&self, package: &str) -> ProviderFacts {
+        let facts = self.of(package).facts(package);
         ProviderFacts {
-            // A test applies its plans, so they must not rest on forecasts.
-            gives_forecasts: false,
-            ..self.of(package).facts(package)
+            // A test applies its plans, so they must not rest on forecasts. A scenario has to send
+            // the requests that the provider's users will see.
+            gives_forecasts: facts.gives_forecasts && self.scratch.is_scenario,
+            ..facts
         }
     }
 

@@ -8,6 +8,7 @@ mod cached;
 mod component;
 pub(crate) mod locked;
 pub(crate) mod mocked;
+mod recording;
 pub mod records;
 mod schema;
 pub(crate) mod schema_request;
@@ -21,7 +22,6 @@ use pravo_model::capability::{Allow, Grants};
 use pravo_model::limits::{Limit, Limits};
 use pravo_model::provider::{FailureKind, ProviderBinding, ProviderFailure};
 use pravo_model::state::{StateError, StateView};
-use pravo_net::egress::Cassette;
 use pravo_registry::{About, Inventory, LockFile, Package, Requirement};
 use pravo_specification::{ProviderRequirement, Root};
 pub use pravo_terraform::config::BUILTIN_PROVIDER;
@@ -31,14 +31,10 @@ pub(crate) use self::binary::{for_validation, gateway_options, program};
 pub use self::builtin::offline_builtin;
 pub use self::cached::CachedSchemas;
 pub(crate) use self::component::source_of;
+pub use self::recording::{RECORD, REPLAY, save_recording};
 use crate::base::reporter::WaitReporter;
 use crate::trust::Guard;
 use crate::{Environment, Error, Loader};
-
-/// The environment variable that names the file in which all HTTP requests are recorded.
-pub const RECORD: &str = "PRAVO_HTTP_RECORD";
-/// The environment variable that names a recording from which all HTTP requests are answered.
-pub const REPLAY: &str = "PRAVO_HTTP_REPLAY";
 
 fn limits(loader: &Loader) -> Result<Limits, Error> {
     // The variables of other programs may not be valid Unicode.
@@ -106,41 +102,13 @@ pub fn wasm_host(loader: &Loader) -> Result<WasmHost, Error> {
         guard.confine(&host);
     }
     let cassette = match loader.purpose.scratch() {
-        Some(scratch) => scratch.access.cassette()?,
-        None => cassette_from_environment(loader)?,
+        Some(scratch) => scratch.access.cassette(),
+        None => recording::cassette_from_environment(loader)?,
     };
     if let Some(cassette) = cassette {
         host.network().set_cassette(cassette);
     }
     Ok(host)
-}
-
-/// Opens the recordings that [`REPLAY`] and [`RECORD`] name. If both name the same file, it is only
-/// replayed.
-fn cassette_from_environment(loader: &Loader) -> Result<Option<Cassette>, Error> {
-    let [replay, record] = [REPLAY, RECORD].map(|variable| loader.environment().path(variable));
-    let play = |path| {
-        Cassette::play(&loader.resolve(path))
-            .map_err(|error| Error::file("read the recording", path, &error))
-    };
-    let playing = replay.map(play).transpose()?;
-    if playing.is_some() {
-        loader.services.reporter.note(&format!(
-            "Warning: {REPLAY} is set, so WebAssembly providers and providers behind the gateway \
-             send no HTTP requests. Applying their changes alters the state, but no real object."
-        ));
-    }
-    let Some(path) = record.filter(|path| replay != Some(path)) else {
-        return Ok(playing);
-    };
-    let file = loader.resolve(path);
-    let recording = playing.map_or_else(
-        || Cassette::record(&file),
-        |playing| playing.recording_to(&file),
-    );
-    recording
-        .map(Some)
-        .map_err(|error| Error::file("record to", path, &error))
 }
 
 /// The locked packages that the specification no longer imports, but that the state still has

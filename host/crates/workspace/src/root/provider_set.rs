@@ -92,7 +92,7 @@ impl ProviderSet {
         required.retain(|requirement| scratch.unmocked.contains(&requirement.package));
         let remote_state_reads = Arc::default();
         let load = || {
-            check_unmocked(loader, &scratch.access, &required).and_then(|()| {
+            check_unmocked(loader, scratch, &required).and_then(|()| {
                 let builtin = builtin_provider(loader, &remote_state_reads);
                 LockedProviders::load(loader, required.clone(), builtin)
             })

@@ -1,5 +1,5 @@
 //! The format of recordings: one JSON object per line. Request headers and cookies are omitted.
-//! Bodies are stored as the provider saw them, with stand-ins for secrets.
+//! Bodies are stored as the provider saw them, with stand-ins or surrogates for secrets.
 
 use std::collections::BTreeMap;
 
@@ -7,20 +7,57 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use serde::{Deserialize, Serialize};
 
-use super::outline;
-use crate::egress::{Error, ErrorCode, Response};
+use super::{HANDSHAKE, outline};
+use crate::egress::{Error, ErrorCode, Response, policy};
 
 /// One line of a recording.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Exchange {
-    pub(super) request: RecordedRequest,
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Exchange {
+    pub request: RecordedRequest,
     #[serde(flatten)]
     pub(super) outcome: Outcome,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) struct RecordedRequest {
-    pub(super) method: String,
+impl Exchange {
+    /// An exchange in which the service answers with this status and an empty JSON object.
+    pub fn with_status(request: RecordedRequest, status: u16) -> Self {
+        let outcome = Outcome::Response {
+            status,
+            headers: Vec::new(),
+            body: Content::of(b"{}"),
+        };
+        Self { request, outcome }
+    }
+
+    /// An exchange in which the request was sent, but no response has arrived.
+    pub fn without_response(request: RecordedRequest) -> Self {
+        let outcome = Outcome::of_error(&ErrorCode::Lost.because("the connection was lost"));
+        Self { request, outcome }
+    }
+
+    pub fn has_succeeded(&self) -> bool {
+        matches!(
+            self.outcome,
+            Outcome::Response {
+                status: 200..300,
+                ..
+            }
+        )
+    }
+
+    /// The body of the response, if there is a response and its body is JSON.
+    pub fn response_json(&self) -> Option<serde_json::Value> {
+        match &self.outcome {
+            Outcome::Response { body, .. } => body.as_json(),
+            _ => None,
+        }
+    }
+}
+
+/// The parts of a request by which a replay recognises it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct RecordedRequest {
+    pub method: String,
     pub(super) url: String,
     pub(super) body: Content,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -35,6 +72,28 @@ pub(super) struct RecordedRequest {
 }
 
 impl RecordedRequest {
+    pub fn is_write(&self) -> bool {
+        !matches!(&*self.method, "GET" | "HEAD" | "OPTIONS" | HANDSHAKE)
+    }
+
+    /// The method and the URL, without a password or the values of the query.
+    pub fn describe(&self) -> String {
+        policy::describe(&self.method, &self.url)
+    }
+
+    /// The strings that may hold a secret.
+    pub(super) fn texts(&self) -> Vec<String> {
+        vec![self.url.clone(), self.body.to_text()]
+    }
+
+    /// This request with the members of a JSON body in a fixed order.
+    pub(super) fn canonical(&self) -> Self {
+        Self {
+            body: self.body.canonical(),
+            ..self.clone()
+        }
+    }
+
     /// Rewrites each string that may hold a secret.
     pub(super) fn map_text(mut self, rewrite: impl Fn(&str) -> String) -> Self {
         self.url = rewrite(&self.url);
@@ -56,12 +115,11 @@ impl RecordedRequest {
 
     /// Whether `sent` differs from this recorded request only in how its JSON body is written.
     pub(super) fn has_same_json(&self, sent: &Self) -> bool {
-        let json = |body: &Content| match body {
-            Content::Text(text) => serde_json::from_str::<serde_json::Value>(text).ok(),
-            _ => None,
-        };
         self.equals_apart_from_body(sent)
-            && json(&self.body).is_some_and(|recorded| Some(recorded) == json(&sent.body))
+            && self
+                .body
+                .as_json()
+                .is_some_and(|recorded| Some(recorded) == sent.body.as_json())
     }
 
     fn equals_apart_from_body(&self, sent: &Self) -> bool {
@@ -73,7 +131,7 @@ impl RecordedRequest {
     }
 }
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Outcome {
     Response {
@@ -89,18 +147,41 @@ pub(super) enum Outcome {
 }
 
 impl Outcome {
+    /// The strings that may hold a secret.
+    pub(super) fn texts(&self) -> Vec<String> {
+        match self {
+            Self::Response { headers, body, .. } => {
+                let values = headers.iter().map(|(_, value)| value);
+                [body]
+                    .into_iter()
+                    .chain(values)
+                    .map(Content::to_text)
+                    .collect()
+            }
+            Self::Error { message, .. } => vec![message.clone()],
+            Self::Certificates(_) => Vec::new(),
+        }
+    }
+
+    /// This outcome with its headers and the members of a JSON body in a fixed order.
+    pub(super) fn canonical(mut self) -> Self {
+        if let Self::Response { headers, body, .. } = &mut self {
+            headers.sort();
+            *body = body.canonical();
+        }
+        self
+    }
+
     /// Rewrites each string that may hold a secret, and keeps an announced length correct.
     pub(super) fn map_text(mut self, rewrite: impl Fn(&str) -> String) -> Self {
         match &mut self {
             Self::Response { headers, body, .. } => {
                 let new_length = body.rewrite(&rewrite);
                 for (name, value) in headers {
-                    if name == "content-length"
-                        && let Some(length) = new_length
-                    {
-                        *value = Content::Text(length.to_string());
-                    } else {
+                    if name != "content-length" {
                         value.rewrite(&rewrite);
+                    } else if let Some(length) = new_length {
+                        *value = Content::Text(length.to_string());
                     }
                 }
             }
@@ -108,6 +189,13 @@ impl Outcome {
             Self::Certificates(_) => {}
         }
         self
+    }
+
+    pub(super) fn of_error(error: &Error) -> Self {
+        Self::Error {
+            code: error.code,
+            message: error.message.clone(),
+        }
     }
 
     pub(super) fn of_response(response: &Response) -> Self {
@@ -162,7 +250,7 @@ impl Outcome {
 }
 
 /// A body or the value of a header, as text if it is valid UTF-8.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(untagged)]
 pub(super) enum Content {
     Text(String),
@@ -170,14 +258,41 @@ pub(super) enum Content {
 }
 
 impl Content {
-    /// Rewrites the content if it is text. Returns the new length if the length has changed.
+    /// Rewrites the content, or the runs of text in binary content. Returns the new length if the
+    /// length has changed.
     fn rewrite(&mut self, rewrite: impl Fn(&str) -> String) -> Option<usize> {
-        let Self::Text(text) = self else {
-            return None;
+        let before = self.clone().into_bytes().ok()?;
+        let mut after = Vec::with_capacity(before.len());
+        for chunk in before.utf8_chunks() {
+            if chunk.valid().len() >= pravo_secrets::MIN_LENGTH {
+                after.extend(rewrite(chunk.valid()).into_bytes());
+            } else {
+                after.extend(chunk.valid().as_bytes());
+            }
+            after.extend(chunk.invalid());
+        }
+        *self = Self::of(&after);
+        (after.len() != before.len()).then_some(after.len())
+    }
+
+    /// The content as text, with replacement characters for the bytes that are not UTF-8.
+    fn to_text(&self) -> String {
+        String::from_utf8_lossy(&self.clone().into_bytes().unwrap_or_default()).into_owned()
+    }
+
+    fn as_json(&self) -> Option<serde_json::Value> {
+        match self {
+            Self::Text(text) => serde_json::from_str(text).ok(),
+            Self::Binary { .. } => None,
+        }
+    }
+
+    fn canonical(&self) -> Self {
+        let Some(mut json) = self.as_json() else {
+            return self.clone();
         };
-        let before = text.len();
-        *text = rewrite(text);
-        (text.len() != before).then_some(text.len())
+        json.sort_all_objects();
+        Self::Text(json.to_string())
     }
 
     pub(super) fn of(bytes: &[u8]) -> Self {

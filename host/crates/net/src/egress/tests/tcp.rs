@@ -3,7 +3,7 @@ use std::time::Duration;
 use super::server::certified;
 use super::*;
 use crate::egress::tcp::MAX_CONNECTIONS;
-use crate::egress::{Cassette, TcpConnection, TlsOptions};
+use crate::egress::{Recording, RecordingSession, TcpConnection, TlsOptions};
 
 const REQUEST: &[u8] = b"GET / HTTP/1.1\r\n\r\n";
 
@@ -73,10 +73,10 @@ async fn only_a_grant_for_tcp_opens_a_connection_and_it_allows_no_requests() {
 
     let replaying = client(&server, json!({}));
     replaying.write("recording", "");
-    replaying
-        .egress
-        .network
-        .set_cassette(Cassette::play(&replaying.root.path().join("recording")).unwrap());
+    replaying.egress.network.set_cassette(
+        RecordingSession::of_test()
+            .play(Recording::read(&replaying.root.path().join("recording")).unwrap()),
+    );
     assert_fails(
         replaying.open(&server).await.map(drop),
         ErrorCode::Other,

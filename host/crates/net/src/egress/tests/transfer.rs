@@ -2,7 +2,7 @@ use futures::FutureExt;
 
 use super::*;
 use crate::connection::client::MAX_CLIENTS;
-use crate::egress::Cassette;
+use crate::egress::{Recording, RecordingSession};
 
 async fn outcome(answer: Answer, limit: Limit, value: u64) -> Result<Response, Error> {
     let server = Server::plain(&[answer]).await;
@@ -252,11 +252,12 @@ async fn a_recording_is_played_back_without_the_server() {
     .await;
     let (recorder, player) = (Client::of(&server), Client::of(&server));
     let path = recorder.root.path().join("cassette");
+    let session = RecordingSession::of_test();
     recorder
         .egress
         .network
         .cassette
-        .set(Cassette::record(&path).unwrap())
+        .set(session.record(&path))
         .unwrap();
     for _ in 0..2 {
         recorder
@@ -264,12 +265,13 @@ async fn a_recording_is_played_back_without_the_server() {
             .await
             .unwrap();
     }
+    session.save().unwrap();
     assert!(!std::fs::read_to_string(&path).unwrap().contains("hidden"));
     player
         .egress
         .network
         .cassette
-        .set(Cassette::play(&path).unwrap())
+        .set(RecordingSession::of_test().play(Recording::read(&path).unwrap()))
         .unwrap();
     for body in [&b"soon"[..], b"\xff", b"\xff"] {
         assert_eq!(player.plan(server.get()).await.unwrap().body, body);
@@ -295,14 +297,15 @@ async fn errors_and_certificates_are_played_back_too() {
         Server::plain(&[Answer::Cut("")]).await,
     );
     let file = tempfile::NamedTempFile::new().unwrap();
-    for open in [Cassette::record, Cassette::play] {
+    for is_playing in [false, true] {
+        let session = RecordingSession::of_test();
+        let cassette = if is_playing {
+            session.play(Recording::read(file.path()).unwrap())
+        } else {
+            session.record(file.path())
+        };
         let client = Client::new(json!({"net": [secure.grant(), broken.grant()]}));
-        client
-            .egress
-            .network
-            .cassette
-            .set(open(file.path()).unwrap())
-            .unwrap();
+        client.egress.network.cassette.set(cassette).unwrap();
         let sender = client.sender(Phase::Plan);
         assert_fails(
             sender.send(broken.get()).await,
@@ -322,6 +325,7 @@ async fn errors_and_certificates_are_played_back_too() {
             [own.cert.der().to_vec()]
         );
         assert_eq!((secure.connections(), broken.connections()), (2, 1));
+        session.save().unwrap();
     }
 }
 
@@ -336,7 +340,7 @@ async fn a_released_recording_is_played_back() {
         .egress
         .network
         .cassette
-        .set(Cassette::play(fixture.as_ref()).unwrap())
+        .set(RecordingSession::of_test().play(Recording::read(fixture.as_ref()).unwrap()))
         .unwrap();
     assert_eq!(
         client
@@ -358,7 +362,7 @@ async fn a_replay_puts_secrets_back() {
         env!("CARGO_MANIFEST_DIR"),
         "/../../../tests/fixtures/recording-1-stand-ins.jsonl"
     );
-    let cassette = Cassette::play(fixture.as_ref()).unwrap();
+    let cassette = RecordingSession::of_test().play(Recording::read(fixture.as_ref()).unwrap());
     client.egress.network.cassette.set(cassette).unwrap();
     pravo_secrets::Secrets::default().add(&"correct-horse".into());
     let url = "https://127.0.0.1:39481/x?k=correct-horse".to_owned();

@@ -38,7 +38,7 @@ use crate::connection::stream::{Duplex, Stream};
 use crate::connection::tls::{HTTP1, HTTP2, SystemRoots, TlsSettings, Trust};
 use crate::egress::tests::gzip;
 use crate::egress::tests::server::{Answer, Server, certified};
-use crate::egress::{Cassette, Egress, Network};
+use crate::egress::{Egress, Network, Recording, RecordingSession};
 
 const TOKEN: &str = "the-operators-real-token";
 

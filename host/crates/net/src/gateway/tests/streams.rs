@@ -125,9 +125,8 @@ async fn streams_are_recorded_and_played_back() {
     let mut server = Manual::start().await;
     let (port, process) = (server.port, Process::granted(server.port, json!({})));
     let path = process.root.path().join("recording");
-    process
-        .network
-        .set_cassette(Cassette::record(&path).unwrap());
+    let session = RecordingSession::of_test();
+    process.network.set_cassette(session.record(&path));
     let upload = || request(port, "PUT /large", &[], full(vec![b'a'; 5_000_000]));
     let _permit = process.gateway.gate().allow_writes();
     let serve = async {
@@ -154,7 +153,10 @@ async fn streams_are_recorded_and_played_back() {
     drop(server);
 
     let replay = Process::granted(port, json!({}));
-    replay.network.set_cassette(Cassette::play(&path).unwrap());
+    session.save().unwrap();
+    replay
+        .network
+        .set_cassette(RecordingSession::of_test().play(Recording::read(&path).unwrap()));
     let _permit = replay.gateway.gate().allow_writes();
     assert_eq!(replay.send(port, upload()).await.body(), "stored");
     assert_eq!(
@@ -177,15 +179,17 @@ async fn a_response_that_broke_off_is_not_played_back_as_complete() {
         Server::plain(&[Answer::Cut("HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\na")]).await;
     let [process, replay] = [(); 2].map(|()| Process::granted(server.port, json!({})));
     let path = process.root.path().join("recording");
-    process
-        .network
-        .set_cassette(Cassette::record(&path).unwrap());
+    let session = RecordingSession::of_test();
+    process.network.set_cassette(session.record(&path));
     raw(
         process.connect(local(server.port)).await,
         &get(server.host(), "/"),
     )
     .await;
-    replay.network.set_cassette(Cassette::play(&path).unwrap());
+    session.save().unwrap();
+    replay
+        .network
+        .set_cassette(RecordingSession::of_test().play(Recording::read(&path).unwrap()));
     assert_eq!(
         raw(
             replay.connect(local(server.port)).await,

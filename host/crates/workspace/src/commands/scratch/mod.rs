@@ -15,12 +15,12 @@ use pravo_diag::Diagnostic;
 use pravo_engine::{Known, KnownObjects, PROVISIONER_SKIPPED, Plan, Wanted};
 use pravo_model::specification::Output;
 use pravo_model::state::StateView;
+pub use pravo_net::egress::{Cassette, Exchange, RecordedRequest, Recording, RecordingSession};
 use pravo_registry::LockFile;
 
 pub use self::deployed::Deployed;
 pub use self::tftest::terraform_tests;
 pub use crate::loader::scratch::{Access, Scratch, ScratchState};
-pub use crate::providers::mocked::missing_writes;
 use crate::{CheckedPlan, Error, Loader, Workspace};
 
 impl Workspace {

@@ -5,6 +5,8 @@
 //! resort is an empty specification, with which the configurations in the state are used. The
 //! engine refuses any configuration that points to another location.
 
+mod obstacles;
+
 use std::collections::HashSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -14,7 +16,7 @@ use pravo_model::specification::Kind;
 use pravo_model::state::{Change, Record, StateStore as _, TransactionRecord};
 use pravo_model::{Address, Segment};
 use pravo_state::State;
-use pravo_workspace::scratch::{Access, ScratchState, warn_of_lost_provisioners};
+use pravo_workspace::scratch::{Access, warn_of_lost_provisioners};
 use pravo_workspace::values::some_of;
 use pravo_workspace::{AutoApprove, Error, Interrupt, Loader, PlanOptions, require_complete};
 use serde_json::Value as Json;
@@ -23,43 +25,25 @@ use crate::definition::StepInputs;
 use crate::durable::{Leftover, ReleasedRecord, TestDirectory};
 use crate::inventory::Inventory;
 use crate::report::{Failure, TestReport};
-use crate::session::{Installation, TestSession, deployed_objects};
+use crate::session::{TestSession, deployed_objects};
 
 impl Leftover {
     /// What a clean-up would do. No object is changed.
     pub async fn inventory(&self, root: &Loader) -> Result<Inventory, Failure> {
-        let session = self.session(root)?;
+        let session = TestSession::of_directory(root, &self.0)?;
         Ok(prepare_inventory(&session, &self.0, &session.state.open(root)?).await?)
     }
 
     /// Destroys the objects that the test has left behind. With `retry_all`, interrupted creates
     /// are assumed to have left nothing.
     pub async fn clean_up(&self, root: &Loader, retry_all: bool) -> Result<(), Failure> {
-        destroy_and_remove(&self.session(root)?, &self.0, retry_all)
-            .await
-            .map(drop)
-    }
-
-    /// Rebuilds the test's session from its stored manifest.
-    fn session(&self, root: &Loader) -> Result<TestSession, Error> {
-        let durable = &self.0;
-        let manifest = durable.manifest();
-        let directory: std::path::PathBuf = root
-            .directory()
-            .join(&manifest.installation)
-            .components()
-            .collect();
-        let unmocked = manifest.unmocked.clone();
-        let project = manifest.project.clone();
-        drop(manifest);
-
-        let session = TestSession::new(
-            root,
-            Installation::load(root, &directory)?,
-            unmocked,
-            ScratchState::Directory(durable.directory.clone()),
-        );
-        Ok(TestSession { project, ..session })
+        destroy_and_remove(
+            &TestSession::of_directory(root, &self.0)?,
+            &self.0,
+            retry_all,
+        )
+        .await
+        .map(drop)
     }
 }
 
@@ -113,66 +97,78 @@ async fn destroy_and_remove(
 }
 
 /// Destroys every object in the test's state, except those that a state of the root also manages.
-/// Tries one specification after another until nothing remains.
 ///
-/// Success is decided by the state being empty, and not by the result of an attempt. If objects
-/// remain, the first attempt that failed supplies the error.
-async fn destroy_all(
+/// Success is decided by the state being empty, and not by the result of an attempt.
+pub(crate) async fn destroy_all(
     session: &TestSession,
     durable: &TestDirectory,
     retry_all: bool,
 ) -> Result<Inventory, Vec<Error>> {
-    let state = session
-        .state
-        .open(&session.root)
-        .map_err(|error| vec![error])?;
+    let as_list = |error| vec![error];
+    let state = session.state.open(&session.root).map_err(as_list)?;
     let inventory = prepare_inventory(session, durable, &state)
         .await
-        .map_err(|error| vec![error])?;
-    inventory
-        .forget_skipped(&state)
+        .map_err(as_list)?;
+    inventory.forget_skipped(&state).await.map_err(as_list)?;
+
+    let first_error = destroy_with_each_specification(session, durable, retry_all)
         .await
-        .map_err(|error| vec![error])?;
+        .map_err(as_list)?;
+    let mut errors: Vec<Error> = first_error.into_iter().collect();
+    if session.is_scenario {
+        errors = Box::pin(obstacles::destroy_the_others(
+            session, durable, retry_all, errors,
+        ))
+        .await
+        .map_err(as_list)?;
+    }
+
+    let left = remaining_addresses(&state).map_err(as_list)?;
+    if left.is_empty() {
+        return Ok(inventory);
+    }
+    let summary = format!("not destroyed: {}", some_of(left, 20));
+    let mut not_destroyed = Diagnostic::error("test.clean_up", summary);
+    if session.is_scenario {
+        let objects = obstacles::describe_remaining(session, &state).map_err(as_list)?;
+        not_destroyed = not_destroyed.with_detail(objects);
+    }
+    errors.push(Error::of(not_destroyed));
+    Err(errors)
+}
+
+/// Tries one specification after another until no object remains. If objects remain, returns the
+/// error of the first attempt that has failed.
+async fn destroy_with_each_specification(
+    session: &TestSession,
+    durable: &TestDirectory,
+    retry_all: bool,
+) -> Result<Option<Error>, Error> {
+    let state = session.state.open(&session.root)?;
 
     // The inputs of the latest step come first, and the empty specification last.
-    let mut attempts = durable
-        .manifest()
-        .applied
-        .clone()
-        .into_iter()
-        .chain(std::iter::once_with(|| {
-            warn_of_lost_provisioners(&session.installation.loader);
-            empty_specification(durable)
-        }));
+    let applied = durable.manifest().applied.clone();
+    let mut attempts = applied.into_iter().chain(std::iter::once_with(|| {
+        warn_of_lost_provisioners(&session.installation.loader);
+        empty_specification(durable)
+    }));
     let mut first_error = None;
-    loop {
-        let left = remaining_addresses(&state).map_err(|error| vec![error])?;
-        if left.is_empty() {
-            return Ok(inventory);
-        }
+    while !remaining_addresses(&state)?.is_empty() {
         let Some(inputs) = attempts.next() else {
-            return Err(first_error
-                .into_iter()
-                .chain([Error::message(
-                    "test.clean_up",
-                    format!("not destroyed: {}", some_of(left, 20)),
-                )])
-                .collect());
+            return Ok(first_error);
+        };
+        let Err(error) = Box::pin(destroy(session, &inputs, retry_all)).await else {
+            continue;
         };
 
-        match destroy(session, &inputs, retry_all).await {
-            // Another specification would destroy the object without its provisioner.
-            Err(error)
-                if error
-                    .diagnostics
-                    .iter()
-                    .any(|one| one.code == PROVISIONER_FAILED) =>
-            {
-                return Err(vec![error]);
-            }
-            result => first_error = first_error.or(result.err()),
+        // Another specification would destroy the object without its provisioner.
+        let mut diagnostics = error.diagnostics.iter();
+        if diagnostics.any(|one| one.code == PROVISIONER_FAILED) {
+            return Err(error);
         }
+        first_error.get_or_insert(with_own_advice(error));
     }
+    Ok(None)
 }
 
 /// Inputs that load a specification without any resources or providers.
@@ -191,6 +187,14 @@ async fn prepare_inventory(
     durable: &TestDirectory,
     state: &State,
 ) -> Result<Inventory, Error> {
+    // A scenario may have imported an object that it means to keep, and its root has no other state.
+    if session.is_scenario {
+        return Ok(Inventory {
+            deleted: remaining_addresses(state)?,
+            ..Inventory::default()
+        });
+    }
+
     make_deletable(session, durable, state).await?;
     if remaining_addresses(state)?.is_empty() {
         return Ok(Inventory::default());
@@ -216,7 +220,8 @@ async fn prepare_inventory(
 /// Plans and applies one destroy of the test's state, with the specification that `inputs` select.
 ///
 /// With `retry_all`, interrupted creates are assumed to have left nothing. A plan that would only
-/// forget a record is refused, because its object would be left without a trace.
+/// forget a record is refused, because its object would be left without a trace. Only a scenario
+/// may keep an object.
 async fn destroy(session: &TestSession, inputs: &StepInputs, retry_all: bool) -> Result<(), Error> {
     // The interrupt that has ended the test must not stop this too.
     let workspace = session
@@ -225,8 +230,9 @@ async fn destroy(session: &TestSession, inputs: &StepInputs, retry_all: bool) ->
         .open_for_destroy()?;
     let options = PlanOptions {
         retry_all,
-        // A test checks that an identity is free before it creates the object.
-        adopt: true,
+        // A test checks that an identity is free before it creates the object, but a scenario does
+        // not.
+        adopt: !session.is_scenario,
         ..PlanOptions::default()
     };
     let pending = workspace.lock()?.plan(&options).await?;
@@ -238,6 +244,7 @@ async fn destroy(session: &TestSession, inputs: &StepInputs, retry_all: bool) ->
         .changes
         .iter()
         .find(|change| change.action_name() == "forget")
+        && !session.is_scenario
     {
         return Err(Error::message(
             "test.clean_up",
@@ -248,13 +255,7 @@ async fn destroy(session: &TestSession, inputs: &StepInputs, retry_all: bool) ->
     // Apply what can be applied even if some deletions are blocked. The blocked ones are then
     // reported in preference to the apply's own result.
     let blocked = Error::new(
-        pending
-            .plan()
-            .blocked()
-            .iter()
-            .cloned()
-            .map(with_own_advice)
-            .collect(),
+        pending.plan().blocked().to_vec(),
         pending.plan().sources().clone(),
     );
     let applied = pending.apply(&AutoApprove).await.and_then(require_complete);
@@ -265,18 +266,24 @@ async fn destroy(session: &TestSession, inputs: &StepInputs, retry_all: bool) ->
     }
 }
 
-/// Replaces the help for an interrupted create with advice that suits `pravo test`.
-fn with_own_advice(error: Diagnostic) -> Diagnostic {
-    if error.code == codes::STATE_UNCERTAIN {
-        error.with_help(message!(
-            "delete it if it exists, then run {}",
-            Subcommand::Test
-                .with_flag(Flag::CleanUp)
-                .with_flag(Flag::RetryAll)
-        ))
-    } else {
-        error
+/// Replaces the help for an interrupted create with advice that suits a clean-up.
+fn with_own_advice(mut error: Error) -> Error {
+    let clean_up = Subcommand::Test.with_flag(Flag::CleanUp);
+    for diagnostic in &mut error.diagnostics {
+        if diagnostic.code == codes::STATE_UNCERTAIN {
+            diagnostic.help = message!(
+                "delete it if it exists, then run {}",
+                clean_up.clone().with_flag(Flag::RetryAll)
+            );
+        } else if diagnostic.help.as_str().contains(Flag::Adopt.name()) {
+            diagnostic.help = message!(
+                "if the test has created it, delete it by hand, then run {}; if it is somebody \
+                 else's, leave it, because no clean-up will delete it",
+                clean_up.clone()
+            );
+        }
     }
+    error
 }
 
 /// The addresses that may still have an object: recorded resources and interrupted operations.

@@ -6,9 +6,7 @@ use pravo_model::specification::Kind;
 use pravo_model::state::Record;
 use pravo_model::{Path, PathStep, Value};
 use pravo_workspace::records::{Schemas, undeclared};
-
-use crate::render::document::attributes;
-use crate::render::marks::Marks;
+use pravo_workspace::values::{attributes, to_json};
 
 /// A shorter secret may be part of another value by chance.
 const MIN_DISTINCT: usize = 8;
@@ -40,7 +38,8 @@ impl RecordScalars {
         };
 
         let value = attributes(object);
-        values.add(&value, Path::root(), &Marks::new(&object.sensitive), false);
+        let marks: Vec<_> = object.sensitive.iter().map(Path::steps).collect();
+        values.add(&value, Path::root(), &marks);
         for unknown in undeclared(&schema.block.value_type(), &value) {
             let unknown = Path(unknown.0.into_iter().map(as_attribute).collect());
             values.0.retain(|path, _| !unknown.contains(path));
@@ -59,22 +58,33 @@ impl RecordScalars {
         values
     }
 
-    /// Adds the scalars in `value`, whose path is `at`. `is_in_secret` says that an enclosing value
-    /// is sensitive.
-    fn add(&mut self, value: &Value, at: Path, marks: &Marks, is_in_secret: bool) {
-        let is_sensitive = is_in_secret || marks.here();
+    /// Adds the scalars in `value`, whose path is `at`. `marks` are the sensitive paths, relative to
+    /// `value`.
+    fn add(&mut self, value: &Value, at: Path, marks: &[&[PathStep]]) {
+        let is_sensitive = marks.iter().any(|mark| mark.is_empty());
         let text = match value {
             Value::Map(entries) => {
                 for (name, entry) in entries.iter() {
                     let at = at.then(PathStep::Attribute(name.clone()));
-                    self.add(entry, at, marks.member(name), is_sensitive);
+                    let below = marks_below(
+                        marks,
+                        |step| matches!(step, PathStep::Attribute(key) | PathStep::Key(key) if key == name),
+                    );
+                    self.add(entry, at, &below);
                 }
                 return;
             }
             Value::List(elements) => {
                 for (index, element) in elements.iter().enumerate() {
                     let at = at.then(PathStep::Index(index as u64));
-                    self.add(element, at, marks.element(index, element), is_sensitive);
+                    let below = marks_below(marks, |step| match step {
+                        PathStep::Element(json) => {
+                            let written = to_json(element).to_string();
+                            *json == written
+                        }
+                        other => Some(other) == at.steps().last(),
+                    });
+                    self.add(element, at, &below);
                 }
                 return;
             }
@@ -146,6 +156,19 @@ impl RecordScalars {
             Some((path, place))
         })
     }
+}
+
+/// The marks of the member that `is_member` recognises. The mark of a whole value also covers each
+/// of its members.
+fn marks_below<'m>(
+    marks: &[&'m [PathStep]],
+    is_member: impl Fn(&PathStep) -> bool,
+) -> Vec<&'m [PathStep]> {
+    let below = marks.iter().filter_map(|mark| match mark.split_first() {
+        Some((first, rest)) => is_member(first).then_some(rest),
+        None => Some(*mark),
+    });
+    below.collect()
 }
 
 /// Turns a map's key into an attribute, because the collected paths do not tell the two apart.

@@ -1,6 +1,7 @@
 //! Rewrites the advice about a missing permission for the provider's author.
 //!
-//! A scenario runs ordinary commands, which tell their user to extend `$allow`. An author who did
+//! The errors of a scenario are those of ordinary commands, which tell their user
+//! to extend `$allow`. An author who did
 //! that would pass the scenario, and publish a provider that fails for everybody else.
 
 use pravo_model::capability::ALLOW_FIELD;
