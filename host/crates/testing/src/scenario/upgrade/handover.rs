@@ -37,7 +37,8 @@ impl<'r, 'a> Handover<'r, 'a> {
         step: &'a ScriptStep,
         directory: PathBuf,
     ) -> Result<Self, ScenarioError> {
-        let own_recording = directory.join(&step.recorded_in).join("apply.jsonl");
+        let file = format!("{}.jsonl", step.definition.command.name());
+        let own_recording = directory.join(&step.recorded_in).join(file);
         if run.is_recording() || own_recording.exists() {
             run.recordings.base.clone_from(&directory);
         }
