@@ -26,6 +26,10 @@ const echo: Resource<typeof values> = {
   delete() {},
 };
 
+function overflowStack(): number {
+  return overflowStack() + 1;
+}
+
 const faults = { fault: required(t.string, { replace: true }), id: computed(t.string) };
 
 /** Creates a card, and then fails. */
@@ -48,12 +52,46 @@ const faulty: Resource<typeof faults, Api> = {
     }
     partial({ id });
     if (fault === "overflow") {
-      const descend = (): number => descend() + 1;
-      descend();
+      overflowStack();
     }
     return fault === "stuck" ? new Promise(() => {}) : waitFor("the card", { timeoutMs: 100 }, () => ({ pending: "printing" }));
   },
   read: (recorded) => recorded,
+  async delete({ id }, { configuration }) {
+    await http.delete(`${configuration.cards}/${id}`);
+  },
+};
+
+const layouts = {
+  word: required(t.string),
+  layout: required(t.jsonText),
+  id: computed(t.string, { identity: true }),
+  secret: computed(t.string, { issuedOnce: true }),
+  limit: computed(t.integer),
+  revision: computed(t.integer),
+};
+
+/** A card with the built-in attributes. The service reformats its layout. An update to the word "crash" saves a checkpoint and then traps. */
+const styled: Resource<typeof layouts, Api> = {
+  attributes: layouts,
+  userTimeouts: true,
+  async create(planned, { configuration, timeoutMs }) {
+    const json = { word: planned.word, layout: JSON.parse(planned.layout) };
+    const { id, layout } = (await http.post(configuration.cards, { json })).json<{ id: string; layout: unknown }>();
+    return { ...planned, id, layout: JSON.stringify(layout), secret: `issued-for-${id}`, limit: timeoutMs, revision: 1 };
+  },
+  async read({ id, limit, revision }, { configuration }) {
+    const { word, layout } = (await http.get(`${configuration.cards}/${id}`)).json<{ word: string; layout: unknown }>();
+    return { id, word, layout: JSON.stringify(layout), limit, revision };
+  },
+  async update({ id, revision }, planned, { configuration, partial }) {
+    await http.patch(`${configuration.cards}/${id}`, { json: { word: planned.word } });
+    partial({ revision: revision + 1 });
+    if (planned.word === "crash") {
+      overflowStack();
+    }
+    return { word: planned.word, layout: planned.layout };
+  },
   async delete({ id }, { configuration }) {
     await http.delete(`${configuration.cards}/${id}`);
   },
@@ -103,6 +141,6 @@ const runtime: DataSource<typeof results, Api> = {
 export default defineProvider({
   attributes: { endpoint: required(t.string) },
   configure: async ({ endpoint }) => ({ cards: `${await endpoint}/cards` }),
-  resources: { echo, faulty },
+  resources: { echo, faulty, styled },
   dataSources: { runtime },
 });

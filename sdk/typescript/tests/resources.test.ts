@@ -13,7 +13,8 @@ import {
   t,
   waitFor,
 } from "@pravo/sdk";
-import { Lab, LabError, type LabOptions } from "@pravo/sdk/testing";
+import { Lab, type LabOptions } from "@pravo/sdk/testing";
+import { failure } from "./failure.ts";
 
 const rule = t.object({
   port: required(t.integer, { replace: true, validate: (port) => (port > 0 ? undefined : "It must be positive.") }),
@@ -47,15 +48,6 @@ const recorded = { name: "n", size: 1, zone: "a", note: "kept", labels: null, ru
 
 function lab(overrides: Partial<Disk> = {}, options: LabOptions<Record<never, never>> = { server: () => ({}) }) {
   return new Lab(defineProvider({ resources: { disk: { ...disk, ...overrides } } }), options);
-}
-
-async function failure(step: Promise<unknown>): Promise<LabError> {
-  const thrown = await step.then(
-    () => assert.fail("the step succeeded"),
-    (error: unknown) => error,
-  );
-  assert.ok(thrown instanceof LabError, String(thrown));
-  return thrown;
 }
 
 test("a create gets defaults and write-only values, and stores only the former", async () => {
@@ -181,7 +173,7 @@ test("a failed update records only what was saved", async () => {
 test("an attribute that was never recorded cannot end up in a request", async () => {
   const importing = lab();
   const imported = await importing.import("disk", "n");
-  assert.deepEqual(imported, { name: "n", note: null, labels: null, rules: null });
+  assert.deepEqual(imported, { name: "n", size: 1, note: null, labels: null, rules: null });
   await assert.rejects(importing.delete("disk", imported), /id is needed, but has not been recorded/);
   await assert.rejects(importing.delete("disk", { ...recorded, id: ".." }), /cannot name an object/);
   assert.deepEqual(importing.requests, []);

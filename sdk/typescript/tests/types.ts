@@ -48,6 +48,15 @@ required(t.string, { default: "x" });
 optional(t.string, { writeOnly: true, replace: true });
 // @ts-expect-error: the user cannot change a computed attribute
 computed(t.string, { replace: true });
+// @ts-expect-error: the option is misspelt
+computed(t.string, { sensitive: true, issuedonce: true });
+// @ts-expect-error: the user sets this attribute, so the service cannot issue it
+optional(t.string, { issuedOnce: true });
+// @ts-expect-error: the example has another type
+required(t.integer, { example: "80" });
+
+const issued = { secret: computed(t.string, { issuedOnce: true }) };
+true satisfies Same<State<typeof issued>, { secret?: string | null }>;
 
 declare const source: DataSource<A, { token: string }>;
 defineProvider({ configure: () => ({ token: "t" }), dataSources: { source } });

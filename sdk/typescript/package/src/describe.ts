@@ -1,8 +1,10 @@
 /** Checks a provider's definition, and describes it in the schema format of the component protocol. */
 
-import { stringifyJson } from "./json.ts";
+import { describeDocs } from "./docs.ts";
+import { isSafe } from "./numbers.ts";
 import type { AnyDescribed, AnyProvider, AnyResource } from "./provider.ts";
-import { type Attribute, type Attributes, isProvided, nestedAttributes, type Type } from "./schema.ts";
+import { type Attribute, type Attributes, innermostType, isProvided, nestedAttributes, type Type } from "./schema.ts";
+import { MAX_TIMEOUT_SECONDS, timeoutAttributes } from "./timeouts.ts";
 import { conform, type Entries, mapEntries, type Value } from "./values.ts";
 
 /** Where an attribute is, which limits the options that can work. */
@@ -10,9 +12,9 @@ interface Place {
   readonly name: string;
   readonly owner: "provider" | "resource" | "data source";
   readonly within?: "object" | "set";
+  /** Whether the attribute belongs directly to the objects of a list. */
+  readonly isInListElement?: boolean;
 }
-
-const DAY = 24 * 60 * 60;
 
 /** The provider's schema. Throws if the definition cannot work, which fails the build. */
 export function describe(provider: AnyProvider, version: string): Entries {
@@ -29,22 +31,20 @@ export function describe(provider: AnyProvider, version: string): Entries {
     resources: mapEntries(provider.resources ?? {}, describeResource),
     data_sources: mapEntries(provider.dataSources ?? {}, (source, name) => ({ block: describeBlock(source, { name, owner: "data source" }) })),
     features: Object.fromEntries([
-      ...documented.map(([name, { attributes = {} }]) => [`docs.${name}`, { attributes: Object.fromEntries(docs(attributes)) }]),
-      ...Object.entries(provider.resources ?? {}).flatMap(([name, { relations, formerNames }]) =>
-        relations || formerNames ? [[name, { ...(relations && { relations }), ...(formerNames && { former_names: formerNames }) }]] : [],
-      ),
+      ...documented.map(([name, owner]) => [`docs.${name}`, describeDocs(owner)]),
+      ...Object.entries(mapEntries(provider.resources ?? {}, describeFeatures)).filter(([, features]) => Object.keys(features).length > 0),
     ]),
   };
 }
 
-/** The defaults and replacements that `pravo provider docs` shows, by the path of their attribute. */
-function docs(attributes: Attributes, prefix = ""): [string, Entries][] {
-  return Object.entries(attributes).flatMap(([name, attribute]) => {
-    const isShown = attribute.default !== undefined && !attribute.sensitive;
-    const entry = { default: isShown ? stringifyJson(attribute.default) : null, forces_replacement: attribute.replace === true };
-    const own: [string, Entries][] = isShown || entry.forces_replacement ? [[prefix + name, entry]] : [];
-    return [...own, ...(attribute.sensitive ? [] : docs(nestedAttributes(attribute.type) ?? {}, `${prefix}${name}.`))];
-  });
+function describeFeatures({ relations, formerNames, confirmsCreate, userTimeouts }: AnyResource): Entries {
+  return {
+    ...(relations && { relations }),
+    ...(formerNames && { former_names: formerNames }),
+    ...(confirmsCreate && { confirms_create: true }),
+    // As a deletion setting, a new limit for `delete` counts without an update before the deletion.
+    ...(userTimeouts && { user_timeouts: true, deletion_settings: ["timeouts"] }),
+  };
 }
 
 function describeResource(resource: AnyResource, name: string): Entries {
@@ -54,17 +54,31 @@ function describeResource(resource: AnyResource, name: string): Entries {
   if (updatable && !resource.update) {
     throw new TypeError(`${name}: ${updatable[0]} can change, so implement update or set replace: true`);
   }
-  if (timeoutSeconds !== null && !(Number.isInteger(timeoutSeconds) && timeoutSeconds >= 1 && timeoutSeconds <= DAY)) {
-    throw new TypeError(`${name}: timeoutSeconds must be a whole number between 1 and ${DAY}`);
+  if (timeoutSeconds !== null && !(Number.isInteger(timeoutSeconds) && timeoutSeconds >= 1 && timeoutSeconds <= MAX_TIMEOUT_SECONDS)) {
+    throw new TypeError(`${name}: timeoutSeconds must be a whole number between 1 and ${MAX_TIMEOUT_SECONDS}`);
   }
+  if (resource.userTimeouts && Object.hasOwn(resource.attributes, "timeouts")) {
+    throw new TypeError(`${name}: userTimeouts adds a block named timeouts, so no attribute can have that name`);
+  }
+  if (resource.importId !== undefined && !resource.import) {
+    throw new TypeError(`${name}: importId describes the argument of import, so implement import`);
+  }
+
+  const place: Place = { name, owner: "resource" };
   return {
     version,
-    block: describeBlock(resource, { name, owner: "resource" }),
+    block: { ...describeBlock(resource, place), ...(resource.userTimeouts && { blocks: { timeouts: describeTimeouts(place) } }) },
     identity: attributes.filter(([, { identity }]) => identity).map(([attribute]) => attribute),
     paths: [],
     repeatable,
     apply_seconds: timeoutSeconds,
   };
+}
+
+/** The time limits are a block instead of an attribute, because that is how Terraform's users write them. */
+function describeTimeouts(place: Place): Entries {
+  const block = describeBlock({ attributes: timeoutAttributes, description: "The time limits of operations on the object." }, place);
+  return { nesting: "single", block, min_items: 0, max_items: 0 };
 }
 
 function describeBlock({ attributes = {}, description = "", deprecated }: AnyDescribed, place: Place): Entries {
@@ -74,11 +88,12 @@ function describeBlock({ attributes = {}, description = "", deprecated }: AnyDes
 function describeAttributes(attributes: Attributes, parent: Place): Entries {
   return mapEntries(attributes, (attribute, name) => {
     const place = { ...parent, name: `${parent.name}.${name}` };
-    const problem = problemOf(attribute, place);
+    const problem = problemOf(attribute, place) ?? problemOfRange(attribute);
     if (problem) {
       throw new TypeError(`${place.name}: ${problem}`);
     }
     conform(attribute.type, attribute.default, "partial", [`the default of ${place.name}`]);
+    conform(attribute.type, attribute.example, "partial", [`the example of ${place.name}`]);
     return {
       kind: describeKind(attribute.type, place),
       required: attribute.mode === "required",
@@ -100,8 +115,11 @@ function describeChoices(type: Type): string | undefined {
   return choices && `Allowed values: ${choices.map((choice) => `\`${choice}\``).join(", ")}.`;
 }
 
-function problemOf(attribute: Attribute, { owner, within }: Place): string | undefined {
+function problemOf(attribute: Attribute, { owner, within, isInListElement }: Place): string | undefined {
   const { replace, keepPrior, identity, writeOnly } = attribute;
+  if (attribute.issuedOnce && (owner !== "resource" || attribute.mode !== "computed" || identity)) {
+    return "issuedOnce works only on a computed attribute of a resource, and not with identity";
+  }
   if (owner !== "resource" && (replace || keepPrior || identity || writeOnly)) {
     return "replace, keepPrior, identity and writeOnly work only in a resource";
   }
@@ -111,13 +129,27 @@ function problemOf(attribute: Attribute, { owner, within }: Place): string | und
   if (owner === "provider" && isProvided(attribute)) {
     return "a provider's configuration cannot have computed attributes";
   }
-  if (within && (identity || writeOnly)) {
-    return "identity and writeOnly work only on top-level attributes";
+  if (within && writeOnly) {
+    return "writeOnly works only on top-level attributes";
+  }
+  if (within && identity && (within === "set" || !isInListElement)) {
+    return "identity works only on top-level attributes, and on those of the objects in a list";
   }
   if (within === "set" && owner === "resource" && (replace || isProvided(attribute))) {
     return "the elements of a set cannot be matched with recorded ones, so use a list or a map for replace and computed attributes";
   }
   return writeOnly && (replace || identity || attribute.default !== undefined) ? "writeOnly excludes replace, identity and default" : undefined;
+}
+
+function problemOfRange({ type, minimum, maximum }: Attribute): string | undefined {
+  const limits = [minimum, maximum].filter((limit) => limit !== undefined);
+  if (limits.length > 0 && !["number", "bigint"].includes(innermostType(type).kind)) {
+    return "minimum and maximum work only on numbers, and on collections of numbers";
+  }
+  if (limits.some((limit) => typeof limit !== "bigint" && !isSafe(limit))) {
+    return "minimum and maximum must be bigints, or finite numbers that JavaScript can hold without rounding";
+  }
+  return minimum !== undefined && maximum !== undefined && minimum > maximum ? "minimum is greater than maximum" : undefined;
 }
 
 function describeKind(type: Type, place: Place): Value {
@@ -126,7 +158,9 @@ function describeKind(type: Type, place: Place): Value {
     return { type: describeType(type, place) };
   }
   const within = type.kind === "set" ? "set" : (place.within ?? "object");
-  return { nested: [type.kind === "object" ? "single" : type.kind, describeAttributes(nested, { ...place, within })] };
+  return {
+    nested: [type.kind === "object" ? "single" : type.kind, describeAttributes(nested, { ...place, within, isInListElement: type.kind === "list" })],
+  };
 }
 
 function describeType(type: Type, place: Place): Value {

@@ -27,5 +27,6 @@ export {
   type State,
   type Type,
   t,
+  type Updated,
 } from "./schema.ts";
 export { type Poll, sleep, type WaitOptions, waitFor } from "./wait.ts";

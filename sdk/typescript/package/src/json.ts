@@ -9,6 +9,11 @@ const LONG_NUMBER = /[\d.]{16}/;
 /** The library of types that providers are checked with does not declare `rawJSON`. */
 const { rawJSON } = JSON as JSON & { rawJSON(text: string): unknown };
 
+/** Replaces each string and each number in valid JSON. `replace` gets a string with its quotes. */
+export function replaceLiterals(json: string, replace: (literal: string) => string): string {
+  return json.replace(STRING_OR_NUMBER, replace);
+}
+
 /** Parses JSON. An integer beyond `Number.MAX_SAFE_INTEGER` becomes a bigint, and `inexact` converts any other number that does not fit. */
 export function parseJson(json: string, inexact: (text: string) => unknown = Number): unknown {
   const parsed: unknown = JSON.parse(json);
@@ -19,7 +24,7 @@ export function parseJson(json: string, inexact: (text: string) => unknown = Num
   // QuickJS gives a reviver no source text for a key that occurs twice. So while `JSON.parse` runs, each number is replaced with its index in a table.
   const numbers: unknown[] = [];
   const convert = (text: string) => (LONG_NUMBER.test(text) ? (parseExact(text) ?? inexact(text)) : Number(text));
-  const indexed = json.replace(STRING_OR_NUMBER, (token) => (token.startsWith('"') ? token : String(numbers.push(convert(token)) - 1)));
+  const indexed = replaceLiterals(json, (token) => (token.startsWith('"') ? token : String(numbers.push(convert(token)) - 1)));
   return JSON.parse(indexed, (_, value: unknown) => (typeof value === "number" ? numbers[value] : value));
 }
 

@@ -1,11 +1,12 @@
 /** Finds the recorded element for each element of a list, so that a kept value such as an ID follows its element. */
 
-import { type Attribute, isProvided, type Type } from "./schema.ts";
+import { withCanonicalJson } from "./json-text.ts";
+import { type Attribute, innermostType, isProvided, type Type } from "./schema.ts";
 import { fingerprint, isEntries, isList, mapElements, mapEntries, part, type Value } from "./values.ts";
 
 type Named = readonly [name: string, attribute: Attribute];
 
-/** The record with its lists in the order of `desired`, and null for each new element. */
+/** The record with its lists, at every depth, in the order of `desired`, and null for each new element. */
 export function aligned(type: Type, prior: Value, desired: Value): Value {
   if (type.kind === "object" && isEntries(prior)) {
     return mapEntries(type.attributes, (attribute, name) => aligned(attribute.type, part(prior, name), part(desired, name)));
@@ -13,10 +14,15 @@ export function aligned(type: Type, prior: Value, desired: Value): Value {
   if (!("element" in type)) {
     return prior;
   }
-  const { element } = type;
-  const ordered =
-    element.kind === "object" && isList(prior) && isList(desired) ? counterparts(Object.entries(element.attributes), prior, desired) : prior;
-  return mapElements(ordered, (inner, key) => aligned(element, inner, part(desired, key)));
+  return mapElements(recordedElements(type, prior, desired), (inner, key) => aligned(type.element, inner, part(desired, key)));
+}
+
+/** Like {@link aligned}, for the elements of one collection. Those of a map are already paired by their keys. */
+export function recordedElements(type: Type, prior: Value, desired: Value): Value {
+  if ("element" in type && type.element.kind === "object" && isList(prior) && isList(desired)) {
+    return counterparts(Object.entries(type.element.attributes), prior, desired);
+  }
+  return prior;
 }
 
 /** A value without the nested attributes that its configuration does not decide. */
@@ -30,50 +36,119 @@ function configuredPart(type: Type, value: Value): Value {
 }
 
 function keyOf(attributes: readonly Named[], element: Value): string {
-  return attributes.map(([name, { type }]) => fingerprint(type, configuredPart(type, part(element, name)))).join();
+  return attributes.map(([name, { type }]) => fingerprint(type, withCanonicalJson(type, configuredPart(type, part(element, name))))).join();
 }
 
-function groups(elements: Iterable<Value>, attributes: readonly Named[]): Map<string, Value[]> {
-  const found = new Map<string, Value[]>();
-  for (const element of elements) {
+/** The positions of the elements, grouped by their values for some attributes. */
+function positionsByKey(elements: readonly Value[], attributes: readonly Named[]): Map<string, number[]> {
+  const groups = new Map<string, number[]>();
+  elements.forEach((element, position) => {
     const key = keyOf(attributes, element);
-    const group = found.get(key) ?? [];
-    group.push(element);
-    found.set(key, group);
-  }
-  return found;
+    const group = groups.get(key) ?? [];
+    group.push(position);
+    groups.set(key, group);
+  });
+  return groups;
 }
 
-function counterparts(attributes: readonly Named[], old: readonly Value[], desired: readonly Value[]): Value[] {
-  const unused = new Set(old);
-  const found: Value[] = desired.map(() => null);
-  const pairBy = (naming: readonly Named[], isTelling: (key: string) => boolean) => {
-    const waiting = groups(unused, naming);
-    desired.forEach((element, index) => {
-      const key = keyOf(naming, element);
-      const match = found[index] === null && isTelling(key) ? waiting.get(key)?.shift() : undefined;
+/** Pairs desired elements with recorded ones, in several rounds. Each recorded element is used at most once. */
+class ElementPairing {
+  /** The record of each desired element that is decided, by its position. It is null if the element is known to be new. */
+  readonly records = new Map<number, Value>();
+  readonly #usedRecords = new Set<number>();
+
+  constructor(
+    readonly recorded: readonly Value[],
+    readonly desired: readonly Value[],
+  ) {}
+
+  /** Pairs the remaining elements that agree in all of `attributes`, in their order. */
+  pairBy(attributes: readonly Named[], mayPair: (key: string, element: Value) => boolean = () => true): void {
+    const candidates = positionsByKey(this.recorded, attributes);
+    this.desired.forEach((element, position) => {
+      const key = keyOf(attributes, element);
+      if (this.records.has(position) || !mayPair(key, element)) {
+        return;
+      }
+      const match = candidates.get(key)?.find((candidate) => !this.#usedRecords.has(candidate));
       if (match !== undefined) {
-        found[index] = match;
-        unused.delete(match);
+        this.records.set(position, this.recorded[match] ?? null);
+        this.#usedRecords.add(match);
       }
     });
-  };
-  // A computed attribute tells elements apart only if all of them configure it.
-  const configured = attributes.filter(
-    ([name, attribute]) => !attribute.writeOnly && (!isProvided(attribute) || desired.every((element) => part(element, name) !== null)),
-  );
-  pairBy(configured, () => true);
-
-  // An edited element is recognised by a value that no other element has, such as its name. A flag is no such value, and neither is an
-  // option next to required attributes.
-  const required = configured.filter(([, attribute]) => attribute.mode === "required");
-  for (const named of (required.length > 0 ? required : configured).filter(([, { type }]) => type.kind !== "boolean")) {
-    const sides = [groups(old, [named]), groups(desired, [named])];
-    const unset = keyOf([named], { [named[0]]: (named[1].default ?? null) as Value });
-    pairBy([named], (key) => key !== unset && sides.every((side) => side.get(key)?.length === 1));
   }
 
-  // Several required attributes may name an element together.
-  pairBy(required, () => required.length > 0);
-  return found;
+  /** Pairs the elements that have an identity by that identity alone. Those without a match are new. */
+  pairByIdentity(identity: readonly Named[]): void {
+    const hasIdentity = (element: Value) => identity.every(([name, attribute]) => !isProvided(attribute) || part(element, name) !== null);
+    this.pairBy(identity, (_, element) => hasIdentity(element));
+    this.desired.forEach((element, position) => {
+      if (hasIdentity(element) && !this.records.has(position)) {
+        this.records.set(position, null);
+      }
+    });
+  }
+
+  /** Pairs the elements by a value of one attribute that no other element has, such as a name. */
+  pairByUniqueValue(named: Named): void {
+    const [name, attribute] = named;
+    const sides = [positionsByKey(this.recorded, [named]), positionsByKey(this.desired, [named])];
+    const unset = keyOf([named], { [name]: (attribute.default ?? null) as Value });
+    this.pairBy([named], (key) => key !== unset && sides.every((side) => side.get(key)?.length === 1));
+  }
+}
+
+function counterparts(attributes: readonly Named[], recorded: readonly Value[], desired: readonly Value[]): Value[] {
+  const pairing = new ElementPairing(recorded, desired);
+
+  // A result has the whole identity of an element, but a configuration lacks the computed parts of it.
+  const identity = attributes.filter(([, attribute]) => attribute.identity);
+  const configuredIdentity = identity.filter(([, attribute]) => !isProvided(attribute));
+  if (identity.length > configuredIdentity.length) {
+    pairing.pairByIdentity(identity);
+  }
+  if (configuredIdentity.length > 0) {
+    pairing.pairByIdentity(configuredIdentity);
+  } else {
+    pairByResemblance(pairing, comparableAttributes(attributes, desired));
+  }
+  return desired.map((_, position) => pairing.records.get(position) ?? null);
+}
+
+/** The attributes that tell elements without an identity apart. */
+function comparableAttributes(attributes: readonly Named[], desired: readonly Value[]): Named[] {
+  // A value that the service has chosen, such as a status, counts only in a list of which the user configures nothing.
+  const isWhollyComputed = attributes.every(([, { mode }]) => mode === "computed");
+  return attributes.filter(([name, attribute]) => {
+    if (attribute.writeOnly || attribute.issuedOnce || (attribute.mode === "computed" && !isWhollyComputed)) {
+      return false;
+    }
+    return !isProvided(attribute) || desired.every((element) => part(element, name) !== null);
+  });
+}
+
+function pairByResemblance(pairing: ElementPairing, attributes: readonly Named[]): void {
+  pairing.pairBy(attributes);
+
+  // The remaining elements are edited or new. Next to required attributes, an option does not name an element.
+  const required = attributes.filter(([, { mode }]) => mode === "required");
+  for (const named of required.length > 0 ? required : attributes) {
+    if (canNameElement(named[1].type)) {
+      pairing.pairByUniqueValue(named);
+    }
+  }
+
+  // Several required attributes may name an element together, as a port and a protocol do.
+  if (required.some(([, { type }]) => canNameElement(type))) {
+    pairing.pairBy(required);
+  }
+}
+
+/** A flag or an enum has so few values that a new element easily has the same one as a removed element. */
+function canNameElement(attributeType: Type): boolean {
+  const type = innermostType(attributeType);
+  if (type.kind === "object") {
+    return Object.values(type.attributes).some((attribute) => !isProvided(attribute) && canNameElement(attribute.type));
+  }
+  return type.kind !== "boolean" && !("choices" in type);
 }

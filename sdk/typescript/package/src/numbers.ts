@@ -3,14 +3,15 @@
 const DECIMAL = /^(-?)(\d+)(?:\.(\d+))?(?:e([+-]?\d+))?$/i;
 
 /** The same string for all spellings of a decimal. */
-function canonical(text: string): string | undefined {
+export function canonicalDecimal(text: string): string | undefined {
   const [, sign, whole, fraction = "", exponent = "0"] = DECIMAL.exec(text) ?? [];
   if (whole === undefined) {
     return undefined;
   }
   const digits = (whole + fraction).replace(/^0+/, "");
   const significant = digits.replace(/0+$/, "");
-  return significant === "" ? "0" : `${sign}${significant}e${Number(exponent) - fraction.length + digits.length - significant.length}`;
+  const shift = digits.length - significant.length - fraction.length;
+  return significant === "" ? "0" : `${sign}${significant}e${BigInt(exponent) + BigInt(shift)}`;
 }
 
 /** Whether a number is finite, and not so large that it could be a rounded integer. */
@@ -22,7 +23,13 @@ export function isSafe(number: number): boolean {
 export function parseExact(text: string): number | bigint | undefined {
   const number = Number(text);
   if (isSafe(number)) {
-    return canonical(text) === canonical(String(number)) ? number : undefined;
+    return canonicalDecimal(text) === canonicalDecimal(String(number)) ? number : undefined;
   }
   return /^-?\d+$/.test(text) ? BigInt(text) : undefined;
+}
+
+/** A safe number or a bigint as a decimal without an exponent. `String` uses an exponent for numbers below 0.000001. */
+export function formatDecimal(number: number | bigint): string {
+  const [, sign, whole, fraction = "", exponent = "0"] = DECIMAL.exec(String(number)) ?? [];
+  return Number(exponent) < 0 ? `${sign}0.${"0".repeat(-Number(exponent) - 1)}${whole}${fraction}` : String(number);
 }

@@ -3,11 +3,25 @@
 import { type Diagnostic, diagnose, hasErrors, type Path, ProviderError } from "./diagnostics.ts";
 import { host } from "./host.ts";
 import { parseJson } from "./json.ts";
-import { amended, planObject, replacements, respelled, withDefaults, withWriteOnly } from "./plan.ts";
+import { amended, plannedForUpdate, planObject, replacements, respelled, withDefaults, withRecordedValues, withWriteOnly } from "./plan.ts";
 import { type AnyDataSource, type AnyDescribed, type AnyProvider, type AnyResource, objectType, type Reporter } from "./provider.ts";
-import type { Attributes } from "./schema.ts";
+import { acceptAttribute, type ReturnedObject } from "./results.ts";
+import { protocolType, storedTimeouts, timeoutMs, withoutTimeouts, withTimeoutsOf } from "./timeouts.ts";
 import { problems } from "./validate.ts";
-import { conform, conformAttribute, expose, isEntries, isKnown, knownPart, mapEntries, part, UNKNOWN, type Value } from "./values.ts";
+import {
+  conform,
+  conformAttribute,
+  type Entries,
+  equal,
+  expose,
+  isEntries,
+  isKnown,
+  knownPart,
+  mapEntries,
+  part,
+  UNKNOWN,
+  type Value,
+} from "./values.ts";
 
 /** A result and its diagnostics. A failed operation has no value, or a partial one. */
 export interface Outcome<T> {
@@ -57,8 +71,8 @@ function returned(result: unknown, operation: string) {
 
 export function validate(owner: AnyDescribed, config: Value): Promise<Outcome<void>> {
   return attempt(async (reporter, diagnostics) => {
-    diagnostics.push(...problems(objectType(owner), config));
-    if (diagnostics.length === 0 && isKnown(config)) {
+    diagnostics.push(...problems(protocolType(owner), config));
+    if (diagnostics.length === 0 && isKnown(withoutTimeouts(owner, config))) {
       await owner.validate?.(asConfig(owner, config), reporter);
     }
   });
@@ -74,13 +88,15 @@ export function upgrade(resource: AnyResource, version: number, json: string): P
     throw new ProviderError("The record cannot be read", detail);
   };
   return attempt(async () => {
-    let stored = parseJson(json, () => unreadable("It has a number that JavaScript would round."));
+    const record = parseJson(json, () => unreadable("It has a number that JavaScript would round.")) as Value;
+    let stored: unknown = withoutTimeouts(resource, record);
     if (version !== (resource.version ?? 0)) {
       stored = resource.upgrade
         ? await resource.upgrade(version, returned(stored, "pravo"))
         : unreadable(`There is no upgrade from version ${version}.`);
     }
-    return conform(objectType(resource), returned(stored, "upgrade"), "partial");
+    const upgraded = conform(objectType(resource), returned(stored, "upgrade"), "partial");
+    return withTimeoutsOf(resource, upgraded, { timeouts: storedTimeouts(record) });
   });
 }
 
@@ -88,9 +104,11 @@ export function plan(
   resource: AnyResource,
   configuration: unknown,
   prior: Value,
-  config: Value,
+  wholeConfig: Value,
 ): Promise<Outcome<{ planned: Value; replace: Path[] }>> {
   return attempt(async (reporter) => {
+    // Without the time limits, a change of only those looks like no change, so it makes nothing unknown.
+    const config = withoutTimeouts(resource, wholeConfig);
     if (config === null) {
       return { planned: null, replace: [] };
     }
@@ -104,7 +122,8 @@ export function plan(
     const attributes = mapEntries(type.attributes, (attribute, name) => (requested.has(name) ? { ...attribute, replace: true } : attribute));
     // A computed attribute that becomes unknown counts as a change only at the hook's request.
     const recomputed = [...requested].filter((name) => part(planned, name) === UNKNOWN).map((name) => [name]);
-    return { planned, replace: prior === null ? [] : [...replacements({ ...type, attributes }, prior, config, planned), ...recomputed] };
+    const replace = prior === null ? [] : [...replacements({ ...type, attributes }, prior, config, planned), ...recomputed];
+    return { planned: withTimeoutsOf(resource, planned, wholeConfig), replace };
   });
 }
 
@@ -116,13 +135,10 @@ export function read(resource: AnyResource, configuration: unknown, recorded: St
     if (result === null) {
       return { value: null, private: context.private };
     }
-    const object = returned(result, "read");
-    // What the record lacks may stay missing, such as a password that the service does not reveal after an import.
-    const isStillMissing = (name: string) => part(recorded.value, name) === null && part(object, name) === null;
-    const value = mapEntries(resource.attributes, (attribute, name) =>
-      isStillMissing(name) ? null : conformAttribute(attribute, object, name, "result"),
-    );
-    return { value: respelled(objectType(resource), value, recorded.value), private: context.private };
+    const found: ReturnedObject = { origin: "read", object: returned(result, "read"), record: recorded.value, isAligned: false, path: [] };
+    const accepted = mapEntries(resource.attributes, (attribute, name) => acceptAttribute(found, attribute, name));
+    const value = respelled(objectType(resource), accepted, recorded.value);
+    return { value: withTimeoutsOf(resource, value, recorded.value), private: context.private };
   });
 }
 
@@ -136,14 +152,16 @@ export function importObject(resource: AnyResource, configuration: unknown, id: 
     const value = mapEntries(resource.attributes, (attribute, name) =>
       attribute.writeOnly ? null : conformAttribute(attribute, object, name, "partial"),
     );
-    return { value, private: context.private };
+    // The service may not reveal an attribute. Without its default, the first plan would change or even replace the object.
+    return { value: withTimeoutsOf(resource, withDefaults(objectType(resource), value), null), private: context.private };
   });
 }
 
 export function readData(source: AnyDataSource, configuration: unknown, config: Value): Promise<Outcome<Value>> {
   return attempt(async (reporter) => {
     const result = await source.read(asConfig(source, config), { ...reporter, configuration });
-    return conform(objectType(source), returned(result, "read"), "result");
+    const type = objectType(source);
+    return respelled(type, conform(type, returned(result, "read"), "result"), withDefaults(type, config));
   });
 }
 
@@ -154,54 +172,78 @@ export async function apply(
   change: Change,
   checkpoint?: (object: Stored) => void,
 ): Promise<Outcome<Stored>> {
-  const [{ attributes }, { tasks }] = [resource, host()];
+  const { prior, planned } = change;
+  if (changesOnlyTimeouts(resource, change)) {
+    return { value: { value: planned, private: change.private }, diagnostics: [] };
+  }
+
+  const { tasks } = host();
+  const context = { configuration, private: change.private, timeoutMs: timeoutMs(resource, prior, planned) };
   let saved: Value | undefined;
-  const context = { configuration, private: change.private };
   const outcome = await attempt(async (reporter, diagnostics) => {
-    const usable = (object: unknown, source: "partial" | "result") =>
-      respelled(objectType(resource), salvage(attributes, object, saved ?? change.prior ?? change.planned, source, diagnostics), change.planned);
     const partial = (object: unknown) => {
       // Work that was abandoned must not save into another operation.
       if (tasks.stage !== "closed") {
-        saved = usable(object, "partial");
+        saved = salvage(resource, change, { origin: "partial", object, saved }, diagnostics);
         checkpoint?.({ value: saved, private: context.private });
       }
     };
-    const result = await perform(resource, change, Object.assign(context, reporter, { partial }));
-    const value = change.planned === null ? null : usable(result, "result");
+    const object = await perform(resource, change, Object.assign(context, reporter, { partial }));
+    const value = planned === null ? null : salvage(resource, change, { origin: prior === null ? "create" : "update", object, saved }, diagnostics);
     // Work that was not awaited may still fail. The result of an update is then untrue, but that of a create has the object's ID.
-    saved = change.prior === null ? value : saved;
+    saved = prior === null ? value : saved;
     return value;
   });
   const value = outcome.value === undefined ? saved : outcome.value;
   return { value: value === undefined ? undefined : { value, private: context.private }, diagnostics: outcome.diagnostics };
 }
 
+function changesOnlyTimeouts(resource: AnyResource, { prior, planned }: Change): boolean {
+  return resource.userTimeouts === true && prior !== null && equal(objectType(resource), planned, prior);
+}
+
 function perform(resource: AnyResource, { prior, planned, config }: Change, context: Parameters<AnyResource["create"]>[1]): unknown {
+  const type = objectType(resource);
   if (planned === null) {
     return resource.delete(asState(resource, prior), context);
   }
-  const wanted = asPlanned(resource, withWriteOnly(objectType(resource), planned, config));
   if (prior === null) {
-    return resource.create(wanted, context);
+    return resource.create(asPlanned(resource, withWriteOnly(type, planned, config)), context);
   }
   if (!resource.update) {
     throw new ProviderError("This resource type cannot be updated in place");
   }
-  return resource.update(asState(resource, prior), wanted, context);
+  const wanted = withWriteOnly(type, plannedForUpdate(type, planned, prior, config), config);
+  return resource.update(asState(resource, prior), asPlanned(resource, wanted), context);
 }
 
-/** The usable attributes of an object, with those of `fallback` in place of the others, which are reported. */
-function salvage(attributes: Attributes, raw: unknown, fallback: Value, source: "partial" | "result", diagnostics: Diagnostic[]): Value {
-  const object = isEntries(raw) ? raw : {};
-  return mapEntries(attributes, (attribute, name) => {
+/** An object that the provider's code has reported during a change. */
+interface ReportedObject {
+  readonly origin: "create" | "update" | "partial";
+  readonly object: unknown;
+  /** What the earlier calls of `partial` have saved. */
+  readonly saved: Value | undefined;
+}
+
+/** The object to record. An attribute that is not usable is reported and keeps its last known value, so that the object is not lost. */
+function salvage(resource: AnyResource, { prior, planned, config }: Change, reported: ReportedObject, diagnostics: Diagnostic[]): Value {
+  const { origin, saved } = reported;
+  const type = objectType(resource);
+  const lastKnown = saved ?? prior ?? knownPart(planned);
+  const expected = prior === null ? planned : withRecordedValues(type, planned, lastKnown, config);
+
+  // The result of an update has the elements of the plan, whereas `partial` may report any mixture of old and new elements.
+  const isAligned = origin === "update";
+  const object: Entries = isEntries(reported.object) ? reported.object : {};
+  const returnedObject: ReturnedObject = { origin, object, record: isAligned ? expected : lastKnown, isAligned, path: [] };
+
+  const accepted = mapEntries(resource.attributes, (attribute, name) => {
     try {
-      if (!attribute.writeOnly && (source === "result" || Object.keys(object).includes(name))) {
-        return conformAttribute(attribute, object, name, source);
-      }
+      return acceptAttribute(returnedObject, attribute, name);
     } catch (thrown) {
       diagnostics.push(...diagnose(thrown));
+      return part(lastKnown, name);
     }
-    return knownPart(part(fallback, name));
   });
+  return withTimeoutsOf(resource, respelled(type, accepted, expected), planned ?? prior);
 }

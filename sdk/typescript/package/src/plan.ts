@@ -1,18 +1,19 @@
 /** Plans a resource from its schema, as the Rust SDK and Terraform's plugin framework do. Add each correction to tests/planning.json. */
 
 import { formatPath, type Path, ProviderError } from "./diagnostics.ts";
+import { containsJsonText, withCanonicalJson } from "./json-text.ts";
 import { aligned } from "./lists.ts";
 import { type Attribute, isProvided, nestedAttributes, type Type } from "./schema.ts";
 import { conform, elementPath, equal, expose, isEntries, isKnown, mapElements, mapEntries, part, UNKNOWN, type Value } from "./values.ts";
 
-/** Returns an attribute's new value, or `undefined` to keep the value and descend into it. */
-type Rule = (attribute: Attribute, value: Value, other: Value) => Value | undefined;
+/** Returns an attribute's new value, or `undefined` to keep the value and descend into it. `otherObject` is the object that `other` is a part of. */
+type Rule = (attribute: Attribute, value: Value, other: Value, otherObject: Value) => Value | undefined;
 
 /** Applies a rule to every attribute at every depth. Nested objects are paired with those of `other` by index or key. */
 function rewrite(type: Type, value: Value, other: Value, rule: Rule): Value {
   if (type.kind === "object" && isEntries(value)) {
     return mapEntries(type.attributes, (attribute, name) => {
-      const ruled = rule(attribute, part(value, name), part(other, name));
+      const ruled = rule(attribute, part(value, name), part(other, name), other);
       return ruled === undefined ? rewrite(attribute.type, part(value, name), part(other, name), rule) : ruled;
     });
   }
@@ -36,22 +37,35 @@ export function withWriteOnly(type: Type, planned: Value, config: Value): Value 
 /** A value with the earlier spelling of each attribute that still means the same. */
 export function respelled(type: Type, value: Value, earlier: Value): Value {
   return rewrite(type, value, earlier, ({ equivalent, type }, one, other) => {
-    if (!equivalent || [one, other].some((side) => side === null || !isKnown(side)) || equal(type, one, other)) {
+    const hasJsonText = containsJsonText(type);
+    if (!(equivalent || hasJsonText) || [one, other].some((side) => side === null || !isKnown(side)) || equal(type, one, other)) {
       return undefined;
     }
-    return equivalent(expose(type, one, "planned") as never, expose(type, other, "planned") as never) ? other : undefined;
+
+    // pravo accepts either the configured or the recorded value of an attribute, so a list of texts cannot mix the two spellings.
+    if (hasJsonText && equal(type, withCanonicalJson(type, one), withCanonicalJson(type, other))) {
+      return other;
+    }
+    return equivalent?.(expose(type, one, "planned") as never, expose(type, other, "planned") as never) ? other : undefined;
   });
 }
 
 const keepAll: Rule = (attribute, value, recorded) => (attribute.writeOnly ? null : value === null && isProvided(attribute) ? recorded : undefined);
 
-const keepMarked: Rule = (attribute, value, recorded) => {
-  const { type, keepPrior, identity, replace, writeOnly } = attribute;
+/** Whether the plan of an update has the recorded value of a computed attribute. */
+function isKept({ keepPrior, identity, replace }: Attribute): boolean {
+  return Boolean(keepPrior || identity || replace);
+}
+
+const keepMarked: Rule = (attribute, value, recorded, recordedObject) => {
+  const { type, replace, writeOnly, issuedOnce } = attribute;
   if (writeOnly) {
     return null;
   }
   if (value === null && isProvided(attribute)) {
-    return recorded !== null && (keepPrior || identity || replace) ? recorded : UNKNOWN;
+    // An update may supply a value that the record lacks, but the secret of an imported object stays null.
+    const hasValueToKeep = issuedOnce ? recordedObject !== null : recorded !== null;
+    return hasValueToKeep && isKept(attribute) ? recorded : UNKNOWN;
   }
   // It is configured as before, but would replace the object if a part of it became unknown.
   return replace === true && equal(type, rewrite(type, value, recorded, keepAll), recorded) ? recorded : undefined;
@@ -62,6 +76,25 @@ export function planObject(type: Type, prior: Value, config: Value): Value {
   const desired = respelled(type, withDefaults(type, config), prior);
   const counterparts = aligned(type, prior, desired);
   return equal(type, rewrite(type, desired, counterparts, keepAll), prior) ? prior : rewrite(type, desired, counterparts, keepMarked);
+}
+
+/** Replaces the unknown values in a plan with the recorded ones that `accepts` allows. A new element has no record, and inherits nothing. */
+function fillUnknown(type: Type, planned: Value, record: Value, config: Value, accepts: (attribute: Attribute, recorded: Value) => boolean): Value {
+  // The elements are paired as `planObject` has paired them.
+  const counterparts = aligned(type, record, respelled(type, withDefaults(type, config), record));
+  return rewrite(type, planned, counterparts, (attribute, value, recorded, recordedObject) =>
+    value === UNKNOWN && recordedObject !== null && accepts(attribute, recorded) ? recorded : undefined,
+  );
+}
+
+/** The plan that `update` receives. A kept value is only unknown if the resource's `plan` has left it out, so `update` has to renew it. */
+export function plannedForUpdate(type: Type, planned: Value, prior: Value, config: Value): Value {
+  return fillUnknown(type, planned, prior, config, (attribute, recorded) => !isKept(attribute) || (recorded === null && !attribute.issuedOnce));
+}
+
+/** The object that an update results in if the provider computes nothing anew. */
+export function withRecordedValues(type: Type, planned: Value, record: Value, config: Value): Value {
+  return fillUnknown(type, planned, record, config, () => true);
 }
 
 /** A plan with the computed values in the result of a resource's `plan`. Those that it has removed become unknown. */

@@ -1,7 +1,7 @@
 /** What a provider implements. */
 
 import { type Path, ProviderError } from "./diagnostics.ts";
-import type { Attributes, Planned, State } from "./schema.ts";
+import type { Attributes, Planned, State, Updated } from "./schema.ts";
 
 type Awaitable<T> = T | Promise<T>;
 
@@ -27,9 +27,12 @@ export interface ResourceContext<C> extends Context<C> {
 export interface ApplyContext<A extends Attributes, C> extends ResourceContext<C> {
   /**
    * Saves what has been done so far. If the operation then fails, pravo records the object with these attributes. The others come from the
-   * plan in a create, and from the record otherwise. Call it as soon as the service has told you the ID of a new object.
+   * plan in a create, and from the record otherwise. Call it as soon as the service has told you the ID of a new object, and
+   * whenever an update has obtained a value that must not be lost.
    */
-  partial(attributes: Partial<State<A>>): void;
+  partial(attributes: Partial<State<A>> | Partial<Updated<A>>): void;
+  /** The time limit of this operation, for `waitFor`: the user's, or else `timeoutSeconds`, or else two minutes. */
+  readonly timeoutMs: number;
 }
 
 /** Passed to `plan`. */
@@ -60,6 +63,15 @@ export interface Resource<A extends Attributes, C = unknown> extends Described<A
   readonly formerNames?: readonly string[];
   /** How long a create, update or delete may take, up to a day. The default is pravo's `wall-clock` limit. */
   readonly timeoutSeconds?: number;
+  /** Lets users set the time limits in a block `timeouts`. The SDK keeps that block, and passes the limit as `context.timeoutMs`. */
+  readonly userTimeouts?: boolean;
+  /**
+   * `create` calls `partial` only after the service has confirmed that this very call has created the object, and not merely accepted the
+   * request. pravo then records an object whose create fails later, even if the user has chosen its identity.
+   */
+  readonly confirmsCreate?: boolean;
+  /** The form of the string that `import` takes, such as `"{index}/{name}"`. It is shown by `pravo provider docs`. */
+  readonly importId?: string;
   /** Creating the object twice is harmless, so an interrupted create can simply run again. */
   readonly repeatable?: boolean;
   /** Templates for the keys that relate its objects to others, such as `{ inside: ["acme folder:{folder}"] }`. */
@@ -74,11 +86,14 @@ export interface Resource<A extends Attributes, C = unknown> extends Described<A
   create(planned: Planned<A>, context: ApplyContext<A, C>): Awaitable<State<A>>;
   /** Returns the object as it is now. Return `null` only if the service says that it no longer exists; throw if you cannot tell. */
   read(recorded: State<A>, context: ResourceContext<C>): Awaitable<State<A> | null>;
-  /** Changes the object in place. It can be left out if every configurable attribute has `replace: true`. */
-  update?(prior: State<A>, planned: Planned<A>, context: ApplyContext<A, C>): Awaitable<State<A>>;
+  /**
+   * Changes the object in place. It can be left out if every configurable attribute has `replace: true`.
+   * Computed attributes arrive in `planned` with their recorded values, and keep those values if the result leaves them out.
+   */
+  update?(prior: State<A>, planned: Planned<A>, context: ApplyContext<A, C>): Awaitable<State<A> | Updated<A>>;
   /** Deletes the object. This should succeed if it is already gone. */
   delete(recorded: State<A>, context: ApplyContext<A, C>): Awaitable<void>;
-  /** Turns the string in `$import` into the attributes that `read` needs to find the object. */
+  /** Turns the string in `$import` into the attributes that `read` needs to find the object. The others get their defaults. */
   import?(id: string, context: ResourceContext<C>): Awaitable<Partial<State<A>>>;
   /** Converts the attributes that an older `version` stored to the current form. Null attributes are absent from `stored`. */
   upgrade?(version: number, stored: Record<string, unknown>): Awaitable<Record<string, unknown>>;

@@ -14,6 +14,7 @@ import { whyNotListed } from "./testing/listed.ts";
 import { Loop } from "./testing/loop.ts";
 import { declaredListings, declaredNeeds, declaredReads } from "./testing/manifest.ts";
 import { whyNotRead } from "./testing/reads.ts";
+import { protocolType, type Timeouts, withTimeoutsOf } from "./timeouts.ts";
 import { conform, equal, expose, isKnown, part, UNKNOWN, type Value } from "./values.ts";
 import { interrupted } from "./wait.ts";
 
@@ -65,6 +66,9 @@ export interface LabPlan<A extends Attributes> {
 
 type Of<M extends Members, Name extends keyof M> = M[Name]["attributes"];
 
+/** A resource's configuration. It can have `timeouts` if the resource has `userTimeouts`. */
+type ResourceConfig<A extends Attributes> = Config<A> | (Config<A> & { readonly timeouts?: Timeouts });
+
 /** Performs the same steps as pravo. A step throws a {@link LabError} if the provider fails, contradicts its plan, or writes before the apply. */
 export class Lab<A extends Attributes, C, R extends Members, D extends Members> {
   /** The warnings, progress messages and requests so far. */
@@ -79,7 +83,8 @@ export class Lab<A extends Attributes, C, R extends Members, D extends Members> 
   readonly #needs = declaredNeeds();
   readonly #reads = declaredReads();
   readonly #listings = declaredListings();
-  readonly #stored = new WeakMap<object, Uint8Array>();
+  /** What pravo stores for each object that a step has returned. It includes the private data and the time limits, which the object does not show. */
+  readonly #stored = new WeakMap<object, operations.Stored>();
   #skipped = 0;
   #configured: Promise<{ configuration: unknown }> | undefined;
 
@@ -90,18 +95,18 @@ export class Lab<A extends Attributes, C, R extends Members, D extends Members> 
   }
 
   /** Validates and plans a configuration. `prior` is `null` for a new object. */
-  async plan<N extends keyof R & string>(name: N, prior: State<Of<R, N>> | null, config: Config<Of<R, N>>): Promise<LabPlan<Of<R, N>>> {
+  async plan<N extends keyof R & string>(name: N, prior: State<Of<R, N>> | null, config: ResourceConfig<Of<R, N>>): Promise<LabPlan<Of<R, N>>> {
     const type = objectType(this.#resource(name));
     const { action, change, replace } = await this.#plan(name, prior, config);
     return { action, planned: { ...(expose(type, change.planned, "planned") as object) }, replace: replace.map(formatPath) };
   }
 
-  async create<N extends keyof R & string>(name: N, config: Config<Of<R, N>>): Promise<State<Of<R, N>>> {
+  async create<N extends keyof R & string>(name: N, config: ResourceConfig<Of<R, N>>): Promise<State<Of<R, N>>> {
     return this.#apply(name, (await this.#plan(name, null, config)).change);
   }
 
   /** Applies a new configuration. If the plan is a replacement, this deletes the object and creates another. */
-  async update<N extends keyof R & string>(name: N, prior: State<Of<R, N>>, config: Config<Of<R, N>>): Promise<State<Of<R, N>>> {
+  async update<N extends keyof R & string>(name: N, prior: State<Of<R, N>>, config: ResourceConfig<Of<R, N>>): Promise<State<Of<R, N>>> {
     const { action, change } = await this.#plan(name, prior, config);
     if (action === "replace") {
       await this.delete(name, prior);
@@ -149,7 +154,7 @@ export class Lab<A extends Attributes, C, R extends Members, D extends Members> 
   }
 
   async #validate(owner: AnyDescribed, raw: object): Promise<Value> {
-    const config = conform(objectType(owner), raw, "partial");
+    const config = conform(protocolType(owner), raw, "partial");
     await this.#call(() => operations.validate(owner, config));
     return config;
   }
@@ -160,7 +165,7 @@ export class Lab<A extends Attributes, C, R extends Members, D extends Members> 
     const configuration = resource.plan && (await this.#configuration());
     const { planned, replace } = await this.#call(() => operations.plan(resource, configuration, prior.value, config));
     const change = { prior: prior.value, planned, config, private: prior.private };
-    const inPlace = equal(objectType(resource), planned, prior.value) ? "none" : "update";
+    const inPlace = equal(protocolType(resource), planned, prior.value) ? "none" : "update";
     return { action: recorded === null ? "create" : replace.length > 0 ? "replace" : inPlace, change, replace } as const;
   }
 
@@ -171,11 +176,12 @@ export class Lab<A extends Attributes, C, R extends Members, D extends Members> 
     if (empty) {
       this.#report(hasErrors(diagnostics) ? diagnostics : [...diagnostics, empty]);
     }
-    const contradiction = value && !hasErrors(diagnostics) && contradicted(objectType(resource), change.planned, value.value, []);
+    const contradiction = value && !hasErrors(diagnostics) && contradicted(protocolType(resource), change.planned, value.value, []);
     if (contradiction) {
       diagnostics.push({ severity: "error", summary: "The result differs from the plan", detail: formatPath(contradiction), path: contradiction });
     }
-    const mayHaveExisted = value && change.prior === null && hasConfiguredIdentity(resource.attributes, change, value.value);
+    const mayHaveExisted =
+      value && change.prior === null && !resource.confirmsCreate && hasConfiguredIdentity(resource.attributes, change, value.value);
     const recorded = value && this.#store(name, value);
     this.#report(diagnostics, mayHaveExisted ? undefined : recorded);
     return recorded as never;
@@ -187,12 +193,15 @@ export class Lab<A extends Attributes, C, R extends Members, D extends Members> 
   }
 
   #load(name: string, recorded: object | null): operations.Stored {
-    return { value: conform(objectType(this.#resource(name)), recorded, "partial"), private: this.#stored.get(recorded ?? {}) ?? new Uint8Array() };
+    const resource = this.#resource(name);
+    const stored = this.#stored.get(recorded ?? {});
+    const value = withTimeoutsOf(resource, conform(objectType(resource), recorded, "partial"), stored?.value ?? null);
+    return { value, private: stored?.private ?? new Uint8Array() };
   }
 
   #store(name: string, stored: operations.Stored): never {
     const recorded = expose(objectType(this.#resource(name)), stored.value, "state");
-    this.#stored.set(recorded ?? {}, stored.private);
+    this.#stored.set(recorded ?? {}, stored);
     return recorded as never;
   }
 

@@ -38,6 +38,7 @@ const card: Resource<typeof attributes, Api> = {
     await http.delete(`${configuration.cards}/${pathSegment(id)}`, { allow: [404] });
   },
 
+  importId: "{id}",
   import: (id) => ({ id }),
 };
 

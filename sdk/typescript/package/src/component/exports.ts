@@ -4,7 +4,8 @@ import checkpoint from "pravo:provider/checkpoint@0.2.3";
 import { describe } from "../describe.ts";
 import { type Diagnostic, diagnose, type Path, ProviderError } from "../diagnostics.ts";
 import * as operations from "../operations.ts";
-import { type AnyDescribed, type AnyProvider, member, objectType } from "../provider.ts";
+import { type AnyDescribed, type AnyProvider, member } from "../provider.ts";
+import { protocolType } from "../timeouts.ts";
 import { conform, type Value } from "../values.ts";
 import { block } from "./loop.ts";
 import { decode, encode } from "./msgpack.ts";
@@ -13,7 +14,7 @@ import { decodeUtf8 } from "./text.ts";
 type Bytes = Uint8Array;
 
 function lift(owner: AnyDescribed, bytes: Bytes): Value {
-  return conform(objectType(owner), decode(bytes), "host");
+  return conform(protocolType(owner), decode(bytes), "host");
 }
 
 function lowerPath(path: Path) {
