@@ -27,7 +27,7 @@ import (
 )
 
 // The linker sets these from the provider's settings.
-var version, concurrent, formerNames string
+var version, concurrent, formerNames, confirmsCreate string
 
 // stopInterval is how often a call that waits asks whether the operator has interrupted the run.
 const stopInterval = 100 * time.Millisecond

@@ -17,7 +17,12 @@ import (
 //go:wasmexport pravo:provider/provider@0.1.0#schema
 func schema() unsafe.Pointer {
 	return export(func(ctx context.Context) abi.Bytes {
-		encoded, err := provider.Schema(ctx, version, concurrent == "true", formerNames)
+		encoded, err := provider.Schema(ctx, adapter.Settings{
+			Version:        version,
+			Concurrent:     concurrent == "true",
+			FormerNames:    formerNames,
+			ConfirmsCreate: confirmsCreate,
+		})
 		check(err)
 		return pins.Bytes(encoded)
 	})

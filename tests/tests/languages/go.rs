@@ -114,6 +114,70 @@ fn what_cannot_be_built_is_explained() {
     assert!(sandbox.read(COMPONENT).is_none());
 }
 
+/// The libraries that `tests/guests/go/attributes` uses besides the framework.
+const FRAMEWORK_LIBRARIES: [&str; 2] = [
+    "github.com/hashicorp/terraform-plugin-framework-jsontypes@v0.2.0",
+    "github.com/hashicorp/terraform-plugin-framework-timeouts@v0.7.0",
+];
+
+#[test]
+fn the_frameworks_attributes_work_and_a_failed_create_recovers() {
+    let (Some(sandbox), Some(cards)) = (project(), Cards::start()) else {
+        return;
+    };
+    let source = repository().join("tests/guests/go/attributes/card.go");
+    sandbox.write("greeting/card.go", std::fs::read(source).unwrap());
+    run(Command::new("go")
+        .arg("get")
+        .args(FRAMEWORK_LIBRARIES)
+        .current_dir(sandbox.path().join("greeting")))
+    .exits(0);
+    edit(
+        &sandbox,
+        SETTINGS,
+        "[needs]",
+        "confirms_create = ['greeting_card']\n[needs]",
+    );
+    sandbox.pravo("provider build greeting").exits(0);
+
+    let declare = |fields: &str| {
+        let card = cards.card(&format!(r#"layout: "[ 1,2 ]", {fields}"#));
+        sandbox.write("main.cue", card.replace("provider.wasm", COMPONENT));
+    };
+
+    // The user has chosen the identity, so only `confirms_create` gets this card recorded.
+    declare(r#"name: "Ann", word: "slow", timeouts: create: "1s""#);
+    sandbox.pravo("init --approve").exits(0);
+    sandbox
+        .pravo(APPLY)
+        .exits(1)
+        .says(&["The card is not ready after 1s"]);
+    declare(r#"name: "Ann", word: "Hi""#);
+    sandbox.pravo(APPLY).exits(0);
+    assert_eq!(
+        cards.all(),
+        json!({"c2": {"id": "c2", "name": "Ann", "word": "Hi", "layout": [1, 2]}})
+    );
+
+    // The service reformats the layout, and never shows the secret again.
+    declare(r#"name: "Ann", word: "Hello""#);
+    sandbox.pravo(APPLY).exits(0);
+    sandbox
+        .pravo("plan --refresh=all --detailed-exitcode")
+        .exits(0);
+    prints(&sandbox, "output --raw card.secret", "issued-for-c2");
+    sandbox.pravo("destroy --auto-approve").exits(0);
+
+    // A card that is saved without its ID cannot be found again, so its create is not repeated.
+    declare(r#"name: "Bob", word: "early""#);
+    sandbox
+        .pravo(APPLY)
+        .exits(1)
+        .says(&["The card has no ID yet", "the outcome for card is unknown"]);
+    sandbox.pravo(APPLY).exits(1);
+    assert_eq!(cards.all().as_object().unwrap().len(), 1);
+}
+
 #[test]
 fn a_release_renames_its_type_and_adds_a_default() {
     let (Some(sandbox), Some(cards)) = (project(), Cards::start()) else {

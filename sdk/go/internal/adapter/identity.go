@@ -53,3 +53,14 @@ func (r *Resource) loadIdentity(ctx context.Context, stored storedIdentity) (*pr
 		return &protocol.Identity{IdentityData: value(encoded)}, err
 	}
 }
+
+// lacksID reports whether a create had to compute the attribute id, and has returned neither that attribute nor a
+// resource identity. Most resource types declare no identity, and find their objects by id.
+func (r *Resource) lacksID(planned []byte, created Object) bool {
+	plannedID, hasID := r.attributes(planned)["id"]
+	if !hasID || plannedID.IsKnown() || len(decodePrivate(created.Private).identity.json) > 0 {
+		return false
+	}
+	id, isObject := r.attributes(created.Value)["id"]
+	return isObject && (!id.IsKnown() || id.IsNull() || id.Equal(tftypes.NewValue(tftypes.String, "")))
+}

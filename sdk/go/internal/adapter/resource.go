@@ -112,6 +112,11 @@ func (r *Resource) Apply(ctx context.Context, change Change) (*Object, protocol.
 	if object != nil || resp.Diagnostics.Err() == nil {
 		resp.Diagnostics.Add(err)
 	}
+	if object != nil && isNull(change.Prior) && resp.Diagnostics.Err() != nil && r.lacksID(change.Next, *object) {
+		// The next read would not find this object, and pravo would create another. Without an object, pravo asks the
+		// user if the service has accepted a write.
+		return nil, resp.Diagnostics
+	}
 	return object, resp.Diagnostics
 }
 

@@ -3,7 +3,6 @@ package adapter
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -31,10 +30,9 @@ var nestings = map[protocol.Nesting]string{
 	protocol.NestingGroup:  "group",
 }
 
-// Schema returns the schema in pravo's format. If concurrent is false, it asks pravo to run a single instance.
-// formerNames has pairs of the form FORMER:CURRENT, separated by commas.
-func (p *Provider) Schema(ctx context.Context, version string, concurrent bool, formerNames string) ([]byte, error) {
-	renamed, err := p.describeFormerNames(formerNames)
+// Schema returns the schema in pravo's format.
+func (p *Provider) Schema(ctx context.Context, settings Settings) ([]byte, error) {
+	typeFeatures, err := settings.describeFeatures(p.schema.ResourceSchemas)
 	if err != nil {
 		return nil, err
 	}
@@ -46,35 +44,21 @@ func (p *Provider) Schema(ctx context.Context, version string, concurrent bool, 
 	})
 	features := record{
 		"legacy_types":    append([]string{}, legacyTypes...),
-		"concurrent":      concurrent,
-		"single_instance": !concurrent,
+		"concurrent":      settings.Concurrent,
+		"single_instance": !settings.Concurrent,
 		"variadic":        append([]string{}, variadic...),
 	}
 	return msgpack.Marshal(record{
 		"format":       schemaFormat,
-		"version":      version,
+		"version":      settings.Version,
 		"provider":     describeBlock(allOptional(p.schema.Provider.Block)),
 		"resources":    mapValues(p.schema.ResourceSchemas, p.describeResource),
 		"data_sources": mapValues(p.schema.DataSourceSchemas, describeSchema),
 		"ephemerals":   mapValues(p.schema.EphemeralResourceSchemas, describeSchema),
 		"functions":    mapValues(p.schema.Functions, describeFunction),
 		"terraform":    features,
-		"features":     renamed,
+		"features":     typeFeatures,
 	})
-}
-
-// describeFormerNames returns the features of the types that were renamed.
-func (p *Provider) describeFormerNames(pairs string) (map[string]record, error) {
-	features := map[string]record{}
-	for _, pair := range strings.FieldsFunc(pairs, func(r rune) bool { return r == ',' }) {
-		former, current, _ := strings.Cut(pair, ":")
-		if _, ok := p.schema.ResourceSchemas[current]; !ok {
-			return nil, fmt.Errorf("former_names lists %s, which is not one of the provider's resource types", current)
-		}
-		names, _ := features[current]["former_names"].([]string)
-		features[current] = record{"former_names": append(names, former)}
-	}
-	return features, nil
 }
 
 // usesOldSDK reports whether a resource type needs the tolerance for inexact plans that the old SDK asks for in each

@@ -108,8 +108,10 @@ fn compile(
     } = settings;
     let variables = format!(
         "-X main.version={version} -X {ADAPTER}/component.version={version} -X \
-         {ADAPTER}/component.concurrent={concurrent} -X {ADAPTER}/component.formerNames={}",
-        settings.former_names()
+         {ADAPTER}/component.concurrent={concurrent} -X {ADAPTER}/component.formerNames={} -X \
+         {ADAPTER}/component.confirmsCreate={}",
+        settings.former_names(),
+        settings.confirms_create()
     );
 
     let mut command = go.command("build", settings);

@@ -43,6 +43,9 @@ pub(super) struct GoSettings {
     /// The names that earlier releases had for each resource type.
     #[serde(default)]
     former_names: BTreeMap<String, Vec<String>>,
+    /// The resource types that set their state only after the service has confirmed the creation.
+    #[serde(default)]
+    confirms_create: Vec<String>,
 }
 
 impl GoSettings {
@@ -73,11 +76,11 @@ impl GoSettings {
             )
         })?;
         let renamed = &settings.former_names;
-        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "_-".contains(c);
-        let mut names = renamed.keys().chain(renamed.values().flatten());
-        if let Some(name) = names.find(|name| name.is_empty() || !name.chars().all(is_allowed)) {
-            return Err(format!("former_names: {name:?} is not the name of a type"));
-        }
+        check_type_names(
+            "former_names",
+            renamed.keys().chain(renamed.values().flatten()),
+        )?;
+        check_type_names("confirms_create", settings.confirms_create.iter())?;
         Ok(settings)
     }
 
@@ -89,6 +92,11 @@ impl GoSettings {
                 .map(move |former| format!("{former}:{current}"))
         });
         pairs.collect::<Vec<_>>().join(",")
+    }
+
+    /// The types that confirm their creates, as the adapter takes them: `NAME,…`.
+    pub(super) fn confirms_create(&self) -> String {
+        self.confirms_create.join(",")
     }
 
     /// The main package as an argument for `go`, which would otherwise take it for an import path
@@ -111,6 +119,19 @@ impl GoSettings {
             version: self.version,
             needs,
         }
+    }
+}
+
+/// Checks the names in a setting. They become part of the linker's flags, in which a space or a
+/// comma would start something else.
+fn check_type_names<'a>(
+    setting: &str,
+    mut names: impl Iterator<Item = &'a String>,
+) -> Result<(), String> {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "_-".contains(c);
+    match names.find(|name| name.is_empty() || !name.chars().all(is_allowed)) {
+        Some(name) => Err(format!("{setting}: {name:?} is not the name of a type")),
+        None => Ok(()),
     }
 }
 
@@ -148,6 +169,11 @@ mod tests {
                 "[needs]",
                 "former_names.a = ['b -X c']\n[needs]",
                 "is not the name of a type",
+            ),
+            (
+                "[needs]",
+                "confirms_create = ['a,b']\n[needs]",
+                "confirms_create: \"a,b\" is not the name of a type",
             ),
             ("version = \"1.0.0\"", "", "missing field `version`"),
         ] {
