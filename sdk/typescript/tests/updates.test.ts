@@ -172,3 +172,13 @@ test("a type that confirms its create is recorded although the user chose its id
   assert.equal(await recordedAfter(true, false), undefined);
   assert.equal(await recordedAfter(false, true), undefined);
 });
+
+test("a confirmed create is not recorded while a part of its identity is missing", async () => {
+  const scoped = { folder: required(t.string, { identity: true, replace: true }), id: computed(t.string, { identity: true }) };
+  const create: Resource<typeof scoped>["create"] = (planned, { partial }) => {
+    partial({ ...planned, id: "" });
+    throw new ProviderError("No ID yet");
+  };
+  const job: Resource<typeof scoped> = { attributes: scoped, confirmsCreate: true, create, read: () => null, delete() {} };
+  assert.equal((await failure(new Lab(defineProvider({ resources: { job } })).create("job", { folder: "nightly" }))).recorded, undefined);
+});

@@ -163,6 +163,7 @@ fn the_component_keeps_values_and_objects() {
 
     promises_timers_and_randomness_work(&sandbox, &cards);
     values_are_exact_or_refused(&sandbox, &cards);
+    the_built_in_attributes_work(&sandbox, &cards);
     a_failed_create_keeps_its_object(&sandbox, &cards);
 }
 
@@ -248,6 +249,35 @@ fn values_are_exact_or_refused(sandbox: &Sandbox, cards: &Cards) {
     prints(sandbox, "plan", "# e (echo) must be replaced");
     known_later(r#"{port: 22, protocol: "udp"}"#);
     prints(sandbox, APPLY, "# e (echo) will be updated in-place");
+}
+
+fn the_built_in_attributes_work(sandbox: &Sandbox, cards: &Cards) {
+    let declare = |fields: &str| {
+        let card = format!("card: $greet.#Resource.styled & {{{fields}}}");
+        sandbox.write("main.cue", cards.root(&card));
+    };
+
+    declare(r#"word: "Hi", layout: "[ 1.50 ]", timeouts: create: "1h30m""#);
+    sandbox.pravo(APPLY).exits(0);
+    prints(sandbox, "output card.limit", "5400000");
+    declare(r#"word: "Hi", layout: "[15e-1]", timeouts: create: "1h30m""#);
+    sandbox
+        .pravo("plan --refresh=all --detailed-exitcode")
+        .exits(0);
+
+    // Only the provider's `update` raises the revision, and a new time limit does not reach it.
+    declare(r#"word: "Hi", layout: "[1.5]", timeouts: delete: "5m""#);
+    sandbox.pravo(APPLY).exits(0);
+    prints(sandbox, "output card.revision", "1");
+    declare(r#"word: "Hello", layout: "[1.5]""#);
+    sandbox.pravo(APPLY).exits(0);
+    prints(sandbox, "output card.revision", "2");
+    prints(sandbox, "output --raw card.secret", "issued-for-c");
+
+    declare(r#"word: "crash", layout: "[1.5]""#);
+    sandbox.pravo(APPLY).exits(1).says(&["stack"]);
+    prints(sandbox, "show", "revision = 3");
+    sandbox.pravo("destroy --auto-approve").exits(0);
 }
 
 fn a_failed_create_keeps_its_object(sandbox: &Sandbox, cards: &Cards) {

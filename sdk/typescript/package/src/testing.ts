@@ -9,7 +9,7 @@ import * as operations from "./operations.ts";
 import { type AnyDescribed, type AnyProvider, type Members, member, objectType, type Provider } from "./provider.ts";
 import type { Attributes, Config, Planned, State, Type } from "./schema.ts";
 import type { LabHost } from "./testing/globals.ts";
-import { emptyIdentity, hasConfiguredIdentity } from "./testing/identity.ts";
+import { emptyIdentity, recordsFailedCreate } from "./testing/identity.ts";
 import { whyNotListed } from "./testing/listed.ts";
 import { Loop } from "./testing/loop.ts";
 import { declaredListings, declaredNeeds, declaredReads } from "./testing/manifest.ts";
@@ -180,10 +180,9 @@ export class Lab<A extends Attributes, C, R extends Members, D extends Members> 
     if (contradiction) {
       diagnostics.push({ severity: "error", summary: "The result differs from the plan", detail: formatPath(contradiction), path: contradiction });
     }
-    const mayHaveExisted =
-      value && change.prior === null && !resource.confirmsCreate && hasConfiguredIdentity(resource.attributes, change, value.value);
+    const isInDoubt = value && change.prior === null && !recordsFailedCreate(resource, change, value.value);
     const recorded = value && this.#store(name, value);
-    this.#report(diagnostics, mayHaveExisted ? undefined : recorded);
+    this.#report(diagnostics, isInDoubt ? undefined : recorded);
     return recorded as never;
   }
 

@@ -2,6 +2,7 @@
 
 import type { Diagnostic } from "../diagnostics.ts";
 import type { Change } from "../operations.ts";
+import type { AnyResource } from "../provider.ts";
 import type { Attributes } from "../schema.ts";
 import { part, UNKNOWN, type Value } from "../values.ts";
 
@@ -33,7 +34,13 @@ export function emptyIdentity(attributes: Attributes, change: Change, object: Va
 }
 
 /** Whether the configuration has chosen the identity. Only an ID that the service has issued shows that an object is new. */
-export function hasConfiguredIdentity(attributes: Attributes, change: Change, object: Value): boolean {
+function hasConfiguredIdentity(attributes: Attributes, change: Change, object: Value): boolean {
   const parts = identity(attributes, change, object).filter(({ isSet }) => isSet);
   return parts.some((one) => one.isConfigurable && !one.isComputed) && !parts.some((one) => !one.isConfigurable && one.isComputed);
+}
+
+/** Whether pravo records the object of a failed create. It does not if the object cannot be found again, or may have existed before. */
+export function recordsFailedCreate({ attributes, confirmsCreate }: AnyResource, change: Change, object: Value): boolean {
+  const isIncomplete = identity(attributes, change, object).some(({ name, isComputed }) => isComputed && part(object, name) === null);
+  return !isIncomplete && (confirmsCreate === true || !hasConfiguredIdentity(attributes, change, object));
 }
