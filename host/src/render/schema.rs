@@ -1,6 +1,7 @@
 //! Renders a provider's schema as a manual page.
 
 mod description;
+mod example;
 
 use std::collections::BTreeSet;
 
@@ -118,7 +119,8 @@ impl<'s> SchemaPage<'s> {
         if let Some(resource) = resource
             && path.is_empty()
         {
-            self.lifecycle(resource);
+            self.example(name, resource);
+            self.lifecycle(name, resource);
         }
 
         self.replacing = None;
@@ -183,8 +185,24 @@ impl<'s> SchemaPage<'s> {
         self.block(0, &topic, block);
     }
 
+    /// Shows a resource in CUE. Terraform's providers do not say which values are valid, so their
+    /// pages have no example.
+    fn example(&mut self, name: &str, resource: &ResourceSchema) {
+        if self.schema.is_terraform() {
+            return;
+        }
+        self.heading("Example:");
+        self.text.push('\n');
+
+        // Four spaces make a code block in Markdown, which no text inside it can end.
+        for line in example::resource(name, &resource.block, self.docs) {
+            self.text
+                .extend(["    ", &plain_line(&line).to_string(), "\n"]);
+        }
+    }
+
     /// Explains what is known about the replacement of a resource, and how to import it.
-    fn lifecycle(&mut self, resource: &ResourceSchema) {
+    fn lifecycle(&mut self, name: &str, resource: &ResourceSchema) {
         let is_documented = self
             .docs
             .take()
@@ -193,10 +211,11 @@ impl<'s> SchemaPage<'s> {
             true => "Other changes may force a replacement too; a plan will show them.",
             false => "Only a plan can tell which changes force a replacement.",
         });
-        self.line(
-            0,
-            "To import an object, if the type supports it, add: $import: \"ID\"",
-        );
+        let import = match self.schema.import_id(name) {
+            Some(form) => format!("To import an object, add: $import: \"{form}\""),
+            None => "To import an object, if the type supports it, add: $import: \"ID\"".to_owned(),
+        };
+        self.line(0, &import);
         if let Some(identity) = &resource.identity_schema {
             self.line(0, "or its identity, $import: {…} with:");
             self.attributes(1, "", &identity.block.attributes);
@@ -396,6 +415,7 @@ fn traits(attribute: &Attribute, docs: &AttributeDocs) -> String {
         .as_ref()
         .map(|value| format!("default {value}"));
     let is_argument = attribute.required || attribute.optional;
+    let allowed = docs.allowed(&attribute.value_type()).describe();
     let all = [
         (attribute.required, "required"),
         (attribute.optional, "optional"),
@@ -406,6 +426,10 @@ fn traits(attribute: &Attribute, docs: &AttributeDocs) -> String {
             } else {
                 "read-only"
             },
+        ),
+        (
+            is_argument && allowed.is_some(),
+            allowed.as_deref().unwrap_or_default(),
         ),
         (attribute.sensitive, "sensitive"),
         (attribute.write_only, "write-only"),

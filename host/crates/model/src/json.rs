@@ -1,14 +1,15 @@
 //! Values as JSON, in the form that Terraform's plugin protocol uses. Records are stored this way.
 //!
 //! Numbers are exact at any size: they go from JSON to [`Number`] and back without passing through
-//! a float. Strings are kept byte for byte, and sets are in canonical order. An unknown has no JSON
+//! a float. In a component, serde_json rounds numbers, so the SDK reads records with [`plain`].
+//! Strings are kept byte for byte, and sets are in canonical order. An unknown has no JSON
 //! form, and is an error. Types have their own JSON form: see [`encode_type`].
 
+pub mod plain;
 mod types;
 
 use std::collections::BTreeMap;
 
-use serde_json::value::RawValue;
 use serde_json::{Map, Value as Json};
 
 use crate::codec::{CodecError, MAX_DEPTH, excerpt};
@@ -68,7 +69,10 @@ pub fn parse(text: &[u8]) -> serde_json::Result<Json> {
 
 fn parse_without_markers(text: &str) -> serde_json::Result<Json> {
     // The type of the deepest dynamic value is nested two levels deeper than serde_json reads.
-    parse_at(text, 0, 0).or_else(|error| parse_at(text, 0, 2).map_err(|_| error))
+    serde_json::from_str(text).or_else(|error| match plain::parse(text) {
+        Ok(value) => Ok(plain::to_tree(&value)),
+        Err(_) => Err(error),
+    })
 }
 
 /// Puts a second `$` in front of each key that starts with one, so that no key is a marker.
@@ -115,29 +119,6 @@ fn remove_dollar_from_keys(json: Json) -> Json {
             })
             .collect(),
         other => other,
-    }
-}
-
-/// Parses JSON that is `depth` levels down in a document. The objects and arrays of the outermost
-/// `split` levels are taken apart here, so that they do not count towards serde_json's limit.
-fn parse_at(text: &str, depth: usize, split: usize) -> serde_json::Result<Json> {
-    if depth >= split {
-        return serde_json::from_str(text);
-    }
-
-    match text.trim_start().chars().next() {
-        Some('{') => {
-            let entries: BTreeMap<String, &RawValue> = serde_json::from_str(text)?;
-            entries
-                .into_iter()
-                .map(|(key, raw)| Ok((key, parse_at(raw.get(), depth + 1, split)?)))
-                .collect()
-        }
-        Some('[') => serde_json::from_str::<Vec<&RawValue>>(text)?
-            .into_iter()
-            .map(|raw| parse_at(raw.get(), depth + 1, split))
-            .collect(),
-        _ => serde_json::from_str(text),
     }
 }
 

@@ -17,9 +17,10 @@ mod lazy;
 pub mod listing;
 mod relations;
 mod sensitive;
+pub mod timeouts;
 
 pub use blocks::{fill_blocks, with_blocks};
-pub use documentation::{AttributeDocs, BlockDocs, Documented};
+pub use documentation::{AllowedValues, AttributeDocs, BlockDocs, Documented};
 pub use features::ResourceFeatures;
 pub use lazy::{LazyTypes, TypeSource};
 pub use relations::{Relation, Relations};

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use pravo_model::contract::replacing::requires_replace;
-use pravo_model::contract::shape::{each, known_part, without_write_only};
+use pravo_model::contract::shape::{each, known_part_or_prior, without_write_only};
 use pravo_model::provider::{
     self, CurrentObject, ObservedApply, PlannedObject, Provider, ProviderFailure, Reply,
     StoredObject,
@@ -311,7 +311,7 @@ impl PluginService {
         // With an error, this is what a change has done so far. Terraform records that, and marks a
         // new object as tainted.
         let value = if report.has_errors() {
-            known_part(&object.value)
+            known_part_or_prior(&object.value, &request.prior)
         } else {
             object.value
         };

@@ -12,6 +12,7 @@ use pravo_cue::syntax::ast::LiteralKind;
 use pravo_cue::syntax::literal;
 use pravo_cue::syntax::token::TokenKind;
 use pravo_model::Type;
+use pravo_model::json::plain;
 
 use super::describe::{PREDECLARED_TYPES, is_shorthand};
 use super::graph::{Graph, Part, Vertex};
@@ -470,6 +471,9 @@ impl<'a> CompletionList<'a> {
             match part {
                 Part::Shape(Shape::Type(Type::Bool)) => {
                     values.extend(["true", "false"].map(str::to_owned))
+                }
+                Part::Shape(Shape::Choice(kind @ (Type::String | Type::Number), docs)) => {
+                    values.extend(docs.allowed(kind).choices.iter().map(plain::to_text))
                 }
                 Part::Leaf(leaf) if leaf.text() == "bool" => {
                     values.extend(["true", "false"].map(str::to_owned))

@@ -290,8 +290,12 @@ fn kind_of<'a>(part: &Part<'a>) -> Option<&'a str> {
     Some(match part {
         Part::Struct(..) => "struct",
         Part::List(..) => "list",
-        Part::Shape(Shape::Type(pravo_model::Type::String)) => "string",
-        Part::Shape(Shape::Type(pravo_model::Type::Number)) => "number",
+        Part::Shape(
+            Shape::Type(pravo_model::Type::String) | Shape::Choice(pravo_model::Type::String, _),
+        ) => "string",
+        Part::Shape(
+            Shape::Type(pravo_model::Type::Number) | Shape::Choice(pravo_model::Type::Number, _),
+        ) => "number",
         Part::Shape(Shape::Type(pravo_model::Type::Bool)) => "bool",
         Part::Leaf(leaf) => match leaf.kind() {
             Kind::Literal(LiteralKind::String) | Kind::Interpolation => "string",

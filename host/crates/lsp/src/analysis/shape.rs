@@ -71,6 +71,8 @@ pub(super) enum Shape<'a> {
     /// A list, set or map of objects.
     Collection(Nesting, Object<'a>),
     Type(&'a Type),
+    /// A value, or a collection of values, for which the schema lists the choices.
+    Choice(&'a Type, &'a AttributeDocs),
 }
 
 /// A provider's configuration, the body of one of its types, or a block in either.
@@ -133,7 +135,7 @@ impl<'a> Shape<'a> {
             Self::Function(_, function) => (address(*function), 1),
             Self::Object(object) => (address(object.attributes), 2),
             Self::Collection(_, object) => (address(object.attributes), 3),
-            Self::Type(kind) => (address(*kind), 4),
+            Self::Type(kind) | Self::Choice(kind, _) => (address(*kind), 4),
             Self::TypeHolder(provider, holder) => (
                 address(*provider),
                 5 + HOLDERS
@@ -191,7 +193,7 @@ impl<'a> Shape<'a> {
             Self::Type(Type::Object(fields)) => {
                 fields.keys().map(|name| Key::regular(name)).collect()
             }
-            Self::Collection(..) | Self::Type(_) => Vec::new(),
+            Self::Collection(..) | Self::Type(_) | Self::Choice(..) => Vec::new(),
         }
     }
 
@@ -213,7 +215,11 @@ impl<'a> Shape<'a> {
             }),
             Self::Type(Type::Object(fields)) => fields.get(&key.name).map(value),
             Self::Type(Type::Map(element)) => Some(value(element)),
-            Self::Collection(..) | Self::Type(_) => None,
+            Self::Choice(Type::Map(element), docs) => Some(Member {
+                shape: Self::Choice(element, docs),
+                facts: typed(element),
+            }),
+            Self::Collection(..) | Self::Type(_) | Self::Choice(..) => None,
         }
     }
 
@@ -223,6 +229,9 @@ impl<'a> Shape<'a> {
             Self::Collection(_, object) => Some(Self::Object(object.clone())),
             Self::Type(Type::List(element) | Type::Set(element) | Type::Map(element)) => {
                 Some(Self::Type(element))
+            }
+            Self::Choice(Type::List(element) | Type::Set(element) | Type::Map(element), docs) => {
+                Some(Self::Choice(element, docs))
             }
             Self::Type(Type::Tuple(elements)) => elements.get(index).map(Self::Type),
             _ => None,
@@ -505,8 +514,17 @@ impl<'a> Object<'a> {
     /// Describes an attribute of this object: its type, traits and documentation.
     fn attribute(&self, name: &str, attribute: &'a Attribute) -> Member<'a> {
         let is_sensitive = self.is_sensitive || attribute.sensitive;
+        let documented = self.documented(name);
+        let allowed = documented
+            .map(|docs| docs.allowed(&attribute.value_type()))
+            .unwrap_or_default();
         let (shape, type_name) = match &attribute.kind {
-            AttributeKind::Type(kind) => (Shape::Type(kind), kind.to_string()),
+            AttributeKind::Type(kind) => match documented {
+                Some(docs) if !allowed.choices.is_empty() => {
+                    (Shape::Choice(kind, docs), kind.to_string())
+                }
+                _ => (Shape::Type(kind), kind.to_string()),
+            },
             AttributeKind::Nested(nesting, inner) => {
                 nested(*nesting, self.below(name, inner, None, is_sensitive))
             }
@@ -533,7 +551,6 @@ impl<'a> Object<'a> {
             (is_sensitive, "sensitive"),
             (attribute.write_only, "write-only"),
         ];
-        let documented = self.documented(name);
         let default = match documented {
             Some(docs) if !is_sensitive => docs.default.as_ref(),
             _ => None,
@@ -547,6 +564,7 @@ impl<'a> Object<'a> {
             presence,
             traits: words
                 .chain(default.map(|value| format!("default {value}")))
+                .chain(allowed.describe())
                 .collect(),
             documentation: attribute.description.clone(),
             deprecation: attribute.deprecated.clone(),

@@ -100,7 +100,10 @@ impl Allow {
     pub fn parse(json: &str) -> Result<Self, CapabilityError> {
         let invalid = |reason| CapabilityError::new("$allow", json, reason);
         let mut fields: Map<String, Value> = serde_json::from_str(json).unwrap_or_default();
-        let allow = match fields.shift_remove("gateway") {
+        // `remove` would reorder the fields, and the SDK's serde_json has no `shift_remove`.
+        let gateway = fields.get("gateway").cloned();
+        fields.retain(|name, _| name != "gateway");
+        let allow = match gateway {
             None => Self::parse_capabilities(json)?,
             Some(Value::Bool(gateway)) => Self {
                 gateway,

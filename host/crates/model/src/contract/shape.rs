@@ -233,6 +233,27 @@ pub fn known_part(value: &Value) -> Value {
     }
 }
 
+/// Like [`known_part`], for the result of a failed change: an unknown attribute keeps its value
+/// from `prior`, which may be a secret that cannot be read again. Elements of lists and sets cannot
+/// be matched with those of `prior`, so unknown values in them become null.
+pub fn known_part_or_prior(value: &Value, prior: &Value) -> Value {
+    match value {
+        Value::Unknown => prior.clone(),
+        Value::Map(entries) => Value::Map(
+            entries
+                .iter()
+                .map(|(key, entry)| {
+                    (
+                        key.clone(),
+                        known_part_or_prior(entry, prior.attribute(key)),
+                    )
+                })
+                .collect(),
+        ),
+        value => known_part(value),
+    }
+}
+
 /// Sets the value at a path to null, if it exists.
 pub fn clear(value: &mut Value, steps: &[crate::PathStep]) {
     use crate::PathStep;

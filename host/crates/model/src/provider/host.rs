@@ -339,7 +339,7 @@ pub struct ObservedApply {
     /// Why the host cannot believe the reply. The change then counts as failed. An object that the
     /// provider returns is recorded, but its claim that the object is gone is not.
     pub doubt: Option<ProviderFailure>,
-    /// What has ended a create before the provider could reply. `reply` then has what the host
+    /// What has ended a change before the provider could reply. `reply` then has what the host
     /// knows: the object that the provider saved last, or none if it has written nothing.
     pub crash: Option<ProviderFailure>,
     /// Whether a new object is known only by a name from the configuration. If its create fails, it

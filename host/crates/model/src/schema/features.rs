@@ -96,6 +96,18 @@ pub struct ResourceFeatures {
     /// through its `upgrade` with the schema version that they have.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub former_names: Vec<String>,
+    /// Whether a failed create returns or saves its object only after the service has confirmed
+    /// that this very call created it. The host then records the object even if the user has chosen
+    /// its identity, and the next apply replaces it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub confirms_create: bool,
+    /// Whether the user sets the time limit of each change, in the block that [`super::timeouts`]
+    /// describes.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub user_timeouts: bool,
+    /// See [`super::ProviderSchema::import_id`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) import_id: Option<String>,
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ use pravo_cue::session::quote;
 use pravo_model::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting};
 use pravo_model::{Name, Path, PathStep, Type};
 
+use super::allowed::DocumentedBlock;
 use super::writer::{Writer, label};
 use crate::schema::path::is_singleton;
 
@@ -61,10 +62,10 @@ pub(super) fn view(writer: &mut Writer, block: &Block) {
 }
 
 /// All attributes and nested blocks of a block.
-pub(super) fn block(writer: &mut Writer, block: &Block, depth: usize) {
-    attributes(writer, &block.attributes, depth);
+pub(super) fn block(writer: &mut Writer, block: &Block, docs: &DocumentedBlock<'_>, depth: usize) {
+    attributes(writer, &block.attributes, docs, depth);
     for (name, nested) in &block.blocks {
-        nested_block(writer, name, nested, depth);
+        nested_block(writer, name, nested, docs, depth);
     }
 }
 
@@ -72,6 +73,7 @@ pub(super) fn block(writer: &mut Writer, block: &Block, depth: usize) {
 /// provider that combines two SDKs cannot declare that a block occurs at most once, and optional
 /// booleans are declared as strings.
 pub(super) fn lenient_configuration(writer: &mut Writer, configuration: &Block) {
+    let docs = &DocumentedBlock::new(None);
     for (name, attribute) in &configuration.attributes {
         if attribute.kind == AttributeKind::Type(Type::String) {
             writer.doc(&attribute.description);
@@ -81,12 +83,12 @@ pub(super) fn lenient_configuration(writer: &mut Writer, configuration: &Block) 
                 marks(attribute)
             ));
         } else {
-            attributes(writer, [(name, attribute)], 0);
+            attributes(writer, [(name, attribute)], docs, 0);
         }
     }
     for (name, nested) in &configuration.blocks {
         if is_singleton(nested) || !matches!(nested.nesting, Nesting::List | Nesting::Set) {
-            nested_block(writer, name, nested, 0);
+            nested_block(writer, name, nested, docs, 0);
             continue;
         }
         let element = format!(
@@ -99,7 +101,7 @@ pub(super) fn lenient_configuration(writer: &mut Writer, configuration: &Block) 
             label(name)
         ));
         writer.open(&format!("{element}: {{"));
-        block(writer, &nested.block, 1);
+        block(writer, &nested.block, docs, 1);
         writer.close("}");
     }
 }
@@ -108,6 +110,7 @@ pub(super) fn lenient_configuration(writer: &mut Writer, configuration: &Block) 
 fn attributes<'s>(
     writer: &mut Writer,
     attributes: impl IntoIterator<Item = (&'s Name, &'s Attribute)>,
+    docs: &DocumentedBlock<'_>,
     depth: usize,
 ) {
     for (name, attribute) in attributes {
@@ -127,11 +130,14 @@ fn attributes<'s>(
         let tail = marks(attribute);
         match &attribute.kind {
             AttributeKind::Type(kind) => {
-                writer.line(&format!("{head}{}{tail}", type_text(kind, depth)))
+                let constraint = docs
+                    .constraint(name, attribute, kind)
+                    .unwrap_or_else(|| type_text(kind, depth));
+                writer.line(&format!("{head}{constraint}{tail}"))
             }
             AttributeKind::Nested(nesting, inner) => {
                 nested(writer, &head, *nesting, &tail, depth, &|writer| {
-                    self::attributes(writer, inner, depth + 1)
+                    self::attributes(writer, inner, &docs.below(name), depth + 1)
                 });
             }
         }
@@ -157,7 +163,13 @@ pub(super) fn deprecated(reason: &str) -> String {
 
 /// Writes a nested block as a field, which is required, optional or regular according to its
 /// schema.
-fn nested_block(writer: &mut Writer, name: &str, nested_block: &NestedBlock, depth: usize) {
+fn nested_block(
+    writer: &mut Writer,
+    name: &str,
+    nested_block: &NestedBlock,
+    docs: &DocumentedBlock<'_>,
+    depth: usize,
+) {
     writer.doc(&nested_block.block.description);
     match (nested_block.min_items, nested_block.max_items) {
         (0, 0) | (_, 1) => {}
@@ -180,7 +192,7 @@ fn nested_block(writer: &mut Writer, name: &str, nested_block: &NestedBlock, dep
         .map(deprecated)
         .unwrap_or_default();
     nested(writer, &head, nesting, &tail, depth, &|writer| {
-        block(writer, &nested_block.block, depth + 1)
+        block(writer, &nested_block.block, &docs.below(name), depth + 1)
     });
 }
 

@@ -15,6 +15,7 @@
 //! so a schema with 1,500 types costs only what is used. Constraints that a provider validates
 //! itself (ranges, formats, conflicts between attributes) are not included.
 
+mod allowed;
 mod attribute;
 mod builtin;
 mod bundle;

@@ -1,9 +1,10 @@
 //! The package of one provider.
 
 use pravo_cue::session::quote;
-use pravo_model::schema::{FunctionSchema, ProviderSchema, ResourceSchema};
+use pravo_model::schema::{Documented, FunctionSchema, ProviderSchema, ResourceSchema};
 use pravo_model::specification::{Kind, Trigger};
 
+use super::allowed::DocumentedBlock;
 use super::attribute::{block, deprecated, lenient_configuration, type_text, view};
 use super::writer::{RESERVED, Writer, label};
 use super::{Selection, bundle};
@@ -73,7 +74,8 @@ pub(crate) fn provider_package_with(
     if writer.conventions.has_lenient_configuration {
         lenient_configuration(&mut writer, &schema.provider);
     } else {
-        block(&mut writer, &schema.provider, 0);
+        let docs = DocumentedBlock::new(schema.docs(Documented::Configuration));
+        block(&mut writer, &schema.provider, &docs, 0);
     }
 
     types(&mut writer, Kind::Resource, schema, selection);
@@ -175,8 +177,9 @@ fn types(writer: &mut Writer, kind: Kind, schema: &ProviderSchema, selection: &S
     let selected = all
         .into_iter()
         .filter(|name| selection.contains(name) || meant.contains(name));
-    for (name, schema) in selected.filter_map(|name| Some((name, schema.get(kind, name)?))) {
-        resource(writer, kind, marker, name, schema);
+    for (name, described) in selected.filter_map(|name| Some((name, schema.get(kind, name)?))) {
+        let docs = DocumentedBlock::new(schema.docs(Documented::Type(kind, name)));
+        resource(writer, kind, marker, name, described, &docs);
     }
     writer.close("}");
 }
@@ -201,6 +204,7 @@ fn actions(writer: &mut Writer, schema: &ProviderSchema, selection: &Selection) 
             holder(Kind::Ephemeral).1,
             name,
             action,
+            &DocumentedBlock::new(None),
         );
     }
     writer.close("}");
@@ -208,12 +212,19 @@ fn actions(writer: &mut Writer, schema: &ProviderSchema, selection: &Selection) 
 
 /// Writes one type with its attributes and meta fields. `marker` is the argument of its `@host`
 /// attribute.
-fn resource(writer: &mut Writer, kind: Kind, marker: &str, name: &str, schema: &ResourceSchema) {
+fn resource(
+    writer: &mut Writer,
+    kind: Kind,
+    marker: &str,
+    name: &str,
+    schema: &ResourceSchema,
+    docs: &DocumentedBlock<'_>,
+) {
     let attributes = &schema.block;
     writer.doc(&attributes.description);
     writer.open(&format!("{}: {{", label(name)));
     writer.line(&format!("@host({marker})"));
-    block(writer, attributes, 0);
+    block(writer, attributes, docs, 0);
     writer.line("$depends_on?: [...] @reference()");
     if kind != Kind::Ephemeral {
         writer.doc("The previous address, or several.");

@@ -40,15 +40,24 @@ impl WasmProvider {
         };
 
         let identity = Identity::of(resource_schema, request, object);
-        if identity.is_missing() {
+        let has_failed = observed.crash.is_some() || observed.reply.has_errors();
+        let is_incomplete = has_failed && request.prior.is_null() && identity.is_incomplete();
+        if identity.is_missing() || (is_incomplete && !identity.is_configured()) {
             return Err(match observed.crash {
                 Some(crash) => crash,
                 None if observed.reply.has_errors() => interruption(observed.reply),
                 None => without_identity(type_name, &identity.names),
             });
         }
+
+        // A create that the service has confirmed cannot have found an object that existed before.
+        let confirms_create = schema
+            .features(type_name)
+            .is_some_and(|features| features.confirms_create);
+        let is_confirmed = confirms_create && !is_incomplete;
         observed.has_configured_identity = request.prior.is_null()
             && identity.is_configured()
+            && !is_confirmed
             && TypeFacts::declared(schema, type_name).storage != Storage::State;
         Ok(observed)
     }
@@ -70,11 +79,10 @@ impl WasmProvider {
             private: request.private.clone(),
         };
 
-        let schema = typed.schema.get(Kind::Resource, type_name);
         let call_options = CallOptions {
             progress: Some(progress),
-            seconds: schema.and_then(|schema| schema.apply_seconds),
             checkpoint_type: Some(super::CheckpointType::new(&typed, type_name)),
+            seconds: typed.schema.apply_seconds(type_name, request),
             ..self.call_options(Phase::Apply)
         };
         let name = type_name.to_owned();
@@ -114,16 +122,19 @@ impl WasmProvider {
             ))
         });
 
-        if request.prior.is_null() {
-            let object = call.checkpoint.take();
-            let saved = || {
-                let outcome = types::ObjectOutcome {
-                    object,
-                    diagnostics: Vec::new(),
-                };
-                decode(outcome).ok()?.value
+        let object = call.checkpoint.take();
+        let saved = || {
+            let outcome = types::ObjectOutcome {
+                object,
+                diagnostics: Vec::new(),
             };
+            decode(outcome).ok()?.value
+        };
+        if request.prior.is_null() {
             return judge_create(called, saved, &call);
+        }
+        if !request.planned.is_null() {
+            return judge_update(called, saved);
         }
 
         // The original `local_file` ignores all errors, but a missing grant must not pass for a
@@ -133,7 +144,7 @@ impl WasmProvider {
             .features(type_name)
             .is_some_and(|features| features.local_file);
         let reply = match call.refused_removal {
-            Some(refusal) if is_local_file && request.planned.is_null() => Reply::error(refusal),
+            Some(refusal) if is_local_file => Reply::error(refusal),
             _ => called?,
         };
         Ok(ObservedApply::of(reply))
@@ -198,6 +209,30 @@ fn judge_create(
         has_input_files: call.has_read_file && !has_written_file,
         ..ObservedApply::of(reply)
     })
+}
+
+/// Decides what an update has left behind. If it ends without an object, the object of the last
+/// checkpoint counts, which may hold a secret that the service has just rotated.
+fn judge_update(
+    called: Called<CurrentObject>,
+    saved: impl FnOnce() -> Option<CurrentObject>,
+) -> Result<ObservedApply, ProviderFailure> {
+    let saved = || saved().filter(|object| !object.value.is_null());
+    match called {
+        Ok(mut reply) => {
+            if reply.value.is_none() && reply.has_errors() {
+                reply.value = saved();
+            }
+            Ok(ObservedApply::of(reply))
+        }
+        Err(failure) => match saved() {
+            Some(object) => Ok(ObservedApply {
+                crash: Some(failure),
+                ..ObservedApply::of(Reply::of(object))
+            }),
+            None => Err(failure),
+        },
+    }
 }
 
 fn without_identity(type_name: &str, names: &[String]) -> ProviderFailure {

@@ -51,6 +51,14 @@ impl<'a> Identity<'a> {
             && (prior.is_null() || !is_empty_in(prior))
     }
 
+    /// Whether the provider had to compute a part of the identity, and has not reported it.
+    pub(super) fn is_incomplete(&self) -> bool {
+        self.names.iter().any(|name| {
+            let part = self.object.attribute(name);
+            self.is_computed(name) && (part.is_null() || part.is_unknown())
+        })
+    }
+
     /// Whether the configuration has chosen the identity, so that the object may have existed
     /// before. An ID that the service has issued would show that the object is new.
     pub(super) fn is_configured(&self) -> bool {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use pravo_model::Value;
+use pravo_model::contract::shape::known_part_or_prior;
 use pravo_model::provider::{ApplyRequest, FailureKind, ObservedApply, ProviderFailure};
 
 use super::{PROGRESS_INTERVAL, RunningStep};
@@ -15,7 +16,7 @@ use crate::records::Object;
 use crate::records::location::AdmittedObject;
 use crate::records::{CurrentObject, Handle};
 use crate::run::observer::{Operation, RunEvent};
-use crate::shape::{conforms, known_part, write_only_set};
+use crate::shape::{conforms, write_only_set};
 use crate::validity::Problem;
 
 /// What a provider has replied to a change.
@@ -139,7 +140,7 @@ impl RunningStep<'_> {
         })
     }
 
-    /// Checks the reply to a create or an update against the schema and the `planned` object.
+    /// Checks the reply to a create or an update against the schema and the planned object.
     /// Returns the resulting object, if there is a usable one, and whether the change has failed.
     ///
     /// Returns an error if the call has ended without a reply, so that the outcome is unknown. The
@@ -152,7 +153,7 @@ impl RunningStep<'_> {
         &mut self,
         provider: &RunningProvider,
         called: Result<ChangeReply, ProviderFailure>,
-        planned: &Value,
+        request: &ApplyRequest,
     ) -> Result<(Option<CurrentObject>, bool), Failed> {
         let subject = &self.job.subject;
         let reply = match called {
@@ -197,7 +198,7 @@ impl RunningStep<'_> {
             object.value = crate::shape::without_write_only(subject.shape(), &object.value);
         }
         if failed {
-            object.value = known_part(&object.value);
+            object.value = known_part_or_prior(&object.value, &request.prior);
         } else if !object.value.is_wholly_known() {
             let unknown = object.value.as_map().and_then(|attributes| {
                 attributes
@@ -211,11 +212,11 @@ impl RunningStep<'_> {
                 &path,
                 "it still contains unknown values after the apply",
             ));
-            object.value = known_part(&object.value);
+            object.value = known_part_or_prior(&object.value, &request.prior);
         } else if !provider.call_facts().uses_old_sdk(&subject.type_name) {
             problems.extend(assert_resource_compatible(
                 subject.schema(),
-                planned,
+                &request.planned,
                 &object.value,
             ));
         }

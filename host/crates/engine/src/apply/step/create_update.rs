@@ -304,7 +304,7 @@ impl RunningStep<'_> {
         let may_have_existed = called
             .as_ref()
             .is_ok_and(|reply| reply.has_configured_identity);
-        let (object, failed) = self.check_reply(&provider, called, &request.planned)?;
+        let (object, failed) = self.check_reply(&provider, called, &request)?;
 
         // What a failure leaves in the state depends on whether an object may exist, and whose it
         // is.
@@ -512,7 +512,7 @@ impl RunningStep<'_> {
         let called = self
             .call(&provider, Operation::Update, id, &request, &admitted)
             .await;
-        let (mut new, failed) = self.check_reply(&provider, called, &request.planned)?;
+        let (mut new, failed) = self.check_reply(&provider, called, &request)?;
 
         let mut unfinished = work.if_succeeded;
         if failed {

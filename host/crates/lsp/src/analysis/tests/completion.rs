@@ -191,6 +191,10 @@ fn values_and_strings() {
         ("s: parts.#Site & {size: ‸}", "^\"small\" \"large\""),
         ("s: parts.#Site & {size: \"l‸\"}", "small large"),
         ("pet: $lifecycle: prevent_destroy: ‸", "^true false"),
+        (
+            "a: $random.#Resource.random_string & {override_special: ‸}",
+            "^\"-_\" \"!?\"",
+        ),
         ("a: $aws.#Resource.aws_instance & {monitoring: t‸}", "^true"),
         ("pet: $lifecycle: ignore_changes: [\"‸\"]", "length -id"),
         ("a: pet[\"‸\"]", "id"),

@@ -25,7 +25,16 @@ static RANDOM: LazyLock<Arc<ProviderSchema>> = LazyLock::new(|| {
     let length = AttributeDocs {
         default: Some("2".to_owned()),
         forces_replacement: true,
+        ..AttributeDocs::default()
     };
+    let special = AttributeDocs {
+        choices: vec![r#""-_""#.to_owned(), r#""!?""#.to_owned()],
+        ..AttributeDocs::default()
+    };
+    schema.set_docs(
+        Documented::Type(Kind::Resource, "random_string"),
+        [("override_special".to_owned(), special)].into(),
+    );
     schema.set_docs(
         Documented::Type(Kind::Resource, "random_pet"),
         [("length".to_owned(), length)].into(),
