@@ -1,14 +1,8 @@
 //! Rust types that attributes can have.
 
 mod integers;
+mod json_text;
 mod options;
-#[cfg(any(
-    feature = "chrono",
-    feature = "jiff",
-    feature = "time",
-    feature = "url",
-    feature = "uuid"
-))]
 mod parsed;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -22,6 +16,9 @@ pub use crate::mismatch::Mismatch;
 use crate::object::Field;
 #[doc(hidden)]
 pub use crate::spelling::Spelling;
+#[doc(hidden)]
+pub use integers::IntegerRange;
+pub use json_text::JsonText;
 #[doc(hidden)]
 pub use options::{AnyFieldType, FieldType, IsNewtype};
 
@@ -164,7 +161,7 @@ impl Form {
 /// [`Option`] can represent null. Other types are empty, zero or false if they have no value.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be the type of an attribute",
-    note = "use bool, an integer, f64, Number, String, Value, a #[derive(Enum)] enum, a \
+    note = "use bool, an integer, f64, Number, String, JsonText, Value, a #[derive(Enum)] enum, a \
             #[derive(Nested)] or #[derive(Newtype)] struct, or an Attr, Option, Vec, set or map of \
             these",
     note = "for timestamps, URLs and UUIDs, enable the feature chrono, time, jiff, url or uuid of \
@@ -179,6 +176,12 @@ pub trait AttributeValue: Sized {
     /// The values of the enum that this type is or contains.
     #[doc(hidden)]
     const CHOICES: &'static [&'static str] = &[];
+    /// The value that `Default::default` gives, if this type is an enum.
+    #[doc(hidden)]
+    const DEFAULT_CHOICE: Option<&'static str> = None;
+    /// The bounds of the integer type that this type is or contains.
+    #[doc(hidden)]
+    const RANGE: IntegerRange = IntegerRange::UNBOUNDED;
     /// The fields of the nested struct that this type is or contains.
     fn nested_fields() -> Vec<Field> {
         Vec::new()
@@ -338,6 +341,7 @@ fn defer_if_unknown(
 impl<T: AttributeValue> AttributeValue for Vec<T> {
     const FORM: Form = T::FORM.collected();
     const CHOICES: &'static [&'static str] = T::CHOICES;
+    const RANGE: IntegerRange = T::RANGE;
     const SPELLING: Option<Spelling> = T::SPELLING;
     fn nested_fields() -> Vec<Field> {
         T::nested_fields()
@@ -356,6 +360,7 @@ impl<T: AttributeValue> AttributeValue for Vec<T> {
 impl<T: AttributeValue + Ord> AttributeValue for BTreeSet<T> {
     const FORM: Form = T::FORM.collected();
     const CHOICES: &'static [&'static str] = T::CHOICES;
+    const RANGE: IntegerRange = T::RANGE;
     const SPELLING: Option<Spelling> = T::SPELLING;
     fn nested_fields() -> Vec<Field> {
         T::nested_fields()
@@ -374,6 +379,7 @@ impl<T: AttributeValue + Ord> AttributeValue for BTreeSet<T> {
 impl<T: AttributeValue> AttributeValue for BTreeMap<String, T> {
     const FORM: Form = T::FORM.collected();
     const CHOICES: &'static [&'static str] = T::CHOICES;
+    const RANGE: IntegerRange = T::RANGE;
     const SPELLING: Option<Spelling> = T::SPELLING;
     fn nested_fields() -> Vec<Field> {
         T::nested_fields()
@@ -401,6 +407,7 @@ where
 {
     const FORM: Form = T::FORM.collected();
     const CHOICES: &'static [&'static str] = T::CHOICES;
+    const RANGE: IntegerRange = T::RANGE;
     const SPELLING: Option<Spelling> = T::SPELLING;
     fn nested_fields() -> Vec<Field> {
         T::nested_fields()
@@ -420,6 +427,7 @@ where
 impl<T: AttributeValue, S: BuildHasher + Default> AttributeValue for HashMap<String, T, S> {
     const FORM: Form = T::FORM.collected();
     const CHOICES: &'static [&'static str] = T::CHOICES;
+    const RANGE: IntegerRange = T::RANGE;
     const SPELLING: Option<Spelling> = T::SPELLING;
     fn nested_fields() -> Vec<Field> {
         T::nested_fields()
@@ -441,6 +449,7 @@ impl<T: AttributeValue, S: BuildHasher + Default> AttributeValue for HashMap<Str
 impl<T: AttributeValue> AttributeValue for Option<T> {
     const FORM: Form = T::FORM;
     const CHOICES: &'static [&'static str] = T::CHOICES;
+    const RANGE: IntegerRange = T::RANGE;
     const SPELLING: Option<Spelling> = T::SPELLING;
     fn nested_fields() -> Vec<Field> {
         T::nested_fields()
@@ -463,6 +472,7 @@ impl<T: AttributeValue> AttributeValue for Option<T> {
 impl<T: AttributeValue> AttributeValue for Attr<T> {
     const FORM: Form = T::FORM;
     const CHOICES: &'static [&'static str] = T::CHOICES;
+    const RANGE: IntegerRange = T::RANGE;
     const SPELLING: Option<Spelling> = T::SPELLING;
     fn nested_fields() -> Vec<Field> {
         T::nested_fields()

@@ -1,12 +1,17 @@
 //! The context that is passed to every operation.
 
 use std::cell::{Cell, RefCell};
+use std::time::Duration;
 
 use pravo_model::Value;
 use pravo_model::provider::Reply;
+use pravo_model::schema::timeouts;
 
 use crate::diagnostics::{Diagnostic, Result};
 use crate::object::Object;
+
+/// Sends a partial object and its private data to the host.
+pub(crate) type SaveCheckpoint<'a> = &'a dyn Fn(Value, &[u8]);
 
 /// Gives an operation access to the provider's configured state and the object's private data, and
 /// collects warnings and partial results.
@@ -17,7 +22,10 @@ pub struct Context<'a, C> {
     warnings: RefCell<Vec<Diagnostic>>,
     partial: RefCell<Option<Value>>,
     private: RefCell<Vec<u8>>,
-    /// Set by the default implementations of `plan_delete`, `update` and `delete`.
+    /// Set during a create or an update.
+    pub(crate) save_checkpoint: Option<SaveCheckpoint<'a>>,
+    pub(crate) timeout: Duration,
+    /// Set by the default implementations of `plan_delete`, `update`, `delete` and `import`.
     pub(crate) ran_default: Cell<bool>,
 }
 
@@ -33,6 +41,8 @@ impl<'a, C> Context<'a, C> {
             warnings: RefCell::default(),
             partial: RefCell::default(),
             private: RefCell::new(private.to_vec()),
+            save_checkpoint: None,
+            timeout: timeouts::by_default(None),
             ran_default: Cell::default(),
         }
     }
@@ -42,12 +52,20 @@ impl<'a, C> Context<'a, C> {
         self.warnings.borrow_mut().push(diagnostic);
     }
 
-    /// Saves what has been created so far. If the operation then fails, pravo records this object
-    /// in the state. After a create, it also does so if the provider panics or reaches a limit.
+    /// Saves what has been created or updated so far. If the operation then fails, panics or
+    /// reaches a limit, pravo records this object in the state.
     pub fn partial(&self, object: &impl Object) {
-        #[cfg(target_arch = "wasm32")]
-        crate::guest::save_checkpoint(object, &self.private.borrow());
-        *self.partial.borrow_mut() = Some(object.to_value());
+        let value = object.to_value();
+        if let Some(save) = self.save_checkpoint {
+            save(value.clone(), &self.private.borrow());
+        }
+        *self.partial.borrow_mut() = Some(value);
+    }
+
+    /// How long the current create, update or delete may take, for [`crate::wait::Wait`]. That is
+    /// the user's limit if the type has `user_timeouts`, or else its `timeout`, or two minutes.
+    pub fn timeout(&self) -> Duration {
+        self.timeout
     }
 
     /// A resource's private data, such as an ETag. It passes from the record to the plan, to the

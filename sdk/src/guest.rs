@@ -73,13 +73,10 @@ fn encode(value: &Value, kind: &Type) -> Coded<Vec<u8>> {
     })
 }
 
-/// Sends a partly created object to the host, without its write-only values. An object that cannot
-/// be encoded is skipped here, and is reported when the operation returns it.
-pub(crate) fn save_checkpoint<O: crate::Object>(object: &O, private: &[u8]) {
-    let value = crate::nested::without_fields(&O::fields(), &object.to_value(), |field| {
-        field.attribute.write_only
-    });
-    if let Ok(bytes) = encode(&value, &crate::object::block::<O>().value_type()) {
+/// Sends a partial object to the host. An object that cannot be encoded is skipped here, and is
+/// reported when the operation returns it.
+pub(crate) fn save_checkpoint(object: &Value, kind: &Type, private: &[u8]) {
+    if let Ok(bytes) = encode(object, kind) {
         crate::world::added::pravo::provider0_2_3::checkpoint::save(&bytes, private);
     }
 }

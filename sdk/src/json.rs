@@ -1,7 +1,10 @@
 //! Converts attribute values to and from the plain JSON that web services use.
 
+mod documents;
+
 use pravo_model::codec::MAX_DEPTH;
-use pravo_model::{PathStep, Value};
+use pravo_model::json::plain;
+use pravo_model::{Number, PathStep, Value};
 
 use crate::attribute::{AttributeValue, Mismatch};
 
@@ -18,10 +21,11 @@ use crate::attribute::{AttributeValue, Mismatch};
 /// # Ok::<(), pravo_sdk::Mismatch>(())
 /// ```
 pub trait Json: Sized {
-    /// The value as JSON. Numbers stay exact; unset attributes of a struct are left out.
+    /// The value as JSON. Unset attributes of a struct are left out, and a fraction that serde_json
+    /// cannot hold is rounded to an `f64`.
     ///
     /// # Errors
-    /// Fails if any part of the value is unknown.
+    /// Fails if any part of the value is unknown, or is an integer that would have to be rounded.
     fn to_json(&self) -> Result<serde_json::Value, Mismatch>;
 
     /// Reads JSON. A struct ignores members that it has no field for.
@@ -33,11 +37,42 @@ pub trait Json: Sized {
 
 impl<T: AttributeValue> Json for T {
     fn to_json(&self) -> Result<serde_json::Value, Mismatch> {
-        encode(self.to_value())
+        encode(documents::embed::<T>(self.to_value()))
     }
 
     fn from_json(json: &serde_json::Value) -> Result<Self, Mismatch> {
-        T::from_value(&decode(json, 0)?)
+        let decoded = decode(json, 0).map_err(about_the_json)?;
+        T::from_value(&documents::quote::<T>(decoded)).map_err(about_the_json)
+    }
+}
+
+/// Moves the path of an error into its text. The path leads through the JSON, so pravo would point
+/// at the wrong attribute, and blame the user for what the service has sent.
+fn about_the_json(mismatch: Mismatch) -> Mismatch {
+    let Mismatch { path, problem, .. } = mismatch;
+    if path.steps().is_empty() {
+        Mismatch::wrong(format!(
+            "the provider cannot use the JSON that it has read: {problem}"
+        ))
+    } else {
+        Mismatch::wrong(format!(
+            "the provider cannot use {path} in the JSON that it has read: {problem}"
+        ))
+    }
+}
+
+fn encode_number(number: &Number) -> Result<serde_json::Number, Mismatch> {
+    if let Some(exact) = plain::exact_number(number) {
+        return Ok(exact);
+    }
+
+    // An integer may be an ID, which must not change.
+    match serde_json::Number::from_f64(number.to_f64()) {
+        Some(rounded) if !number.is_integer() => Ok(rounded),
+        _ => Err(wrong(
+            "the number is too large for serde_json, unless the provider turns on its feature \
+             arbitrary_precision",
+        )),
     }
 }
 
@@ -50,11 +85,7 @@ fn encode(value: Value) -> Result<serde_json::Value, Mismatch> {
         }),
         Value::Null => Ok(serde_json::Value::Null),
         Value::Bool(truth) => Ok(truth.into()),
-        Value::Number(number) => number
-            .to_string()
-            .parse()
-            .map(serde_json::Value::Number)
-            .map_err(wrong),
+        Value::Number(number) => encode_number(&number).map(serde_json::Value::Number),
         Value::String(text) => Ok(text.into()),
         Value::List(elements) => elements
             .into_iter()
@@ -79,7 +110,9 @@ fn decode(json: &serde_json::Value, depth: usize) -> Result<Value, Mismatch> {
     Ok(match json {
         serde_json::Value::Null => Value::Null,
         serde_json::Value::Bool(truth) => Value::Bool(*truth),
-        serde_json::Value::Number(number) => Value::Number(number.as_str().parse().map_err(wrong)?),
+        serde_json::Value::Number(number) => {
+            Value::Number(number.to_string().parse().map_err(wrong)?)
+        }
         serde_json::Value::String(text) => Value::string(text),
         serde_json::Value::Array(elements) => Value::List(
             elements

@@ -51,12 +51,14 @@
 //! | `identity`, `path` | The attribute identifies the real object. With `path`, it is compared as a file path. |
 //! | `replace`, `replace = FUNCTION` | A change forces a replacement, either always or if the function returns `true`. |
 //! | `keep_prior` | An update keeps the computed value instead of making it unknown. |
+//! | `issued_once` | A secret that the service shows only once. A result without it keeps the recorded value. |
+//! | `example = VALUE` | The value that the generated documentation shows. |
 //! | `default = VALUE` | The value to use if the attribute is not set. |
 //! | `validate = CHECK` | A check of the configured value; see [`validators`]. |
 //! | `deprecated = STRING` | Why the attribute should no longer be used. |
 //! | `block` | The attribute is a nested block, as in Terraform providers. |
 //!
-//! All except `identity` and `block` also work in `#[derive(Nested)]`. [`Object`] lists the options
+//! All except `path` and `block` also work in `#[derive(Nested)]`. [`Object`] lists the options
 //! for the struct itself.
 //!
 //! To share attributes between types, put them in a struct with `#[derive(Attributes)]`. `flatten`
@@ -125,6 +127,7 @@ mod nested;
 pub mod object;
 mod plan;
 pub mod provider;
+mod recorded;
 mod registered;
 pub mod resource;
 mod rounding;
@@ -132,12 +135,13 @@ mod spelling;
 pub mod tcp;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod testing;
+mod timeouts;
 pub mod validators;
 pub mod wait;
 #[cfg(target_arch = "wasm32")]
 mod world;
 
-pub use attribute::{Attr, AttributeValue, Mismatch};
+pub use attribute::{Attr, AttributeValue, JsonText, Mismatch};
 pub use diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, OrError, Result};
 pub use function::{FunctionDefinition, FunctionError};
 pub use json::Json;

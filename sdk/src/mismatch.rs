@@ -24,6 +24,14 @@ impl Mismatch {
         }
     }
 
+    /// Creates the error for a string that is not a variant of an enum.
+    #[doc(hidden)]
+    pub fn no_choice(found: &str, choices: &[&str]) -> Self {
+        Self::wrong(format!(
+            "the value must be one of {choices:?}, got: {found:?}"
+        ))
+    }
+
     pub(crate) fn below(mut self, step: PathStep) -> Self {
         self.path.0.insert(0, step);
         self

@@ -85,8 +85,16 @@ fn rewrite_nested(
     }
 }
 
-/// For each element of a set, the element of another set with the same configured attributes; null
-/// if there is none.
+/// The configured attributes that tell the elements of a collection apart, if any are marked.
+pub(crate) fn element_identity(fields: &[Field]) -> Vec<&Field> {
+    fields
+        .iter()
+        .filter(|field| field.identifies && !field.is_computed_by_provider())
+        .collect()
+}
+
+/// For each element of a set, the element of another set with the same configured attributes, or
+/// else with the same `identity`; null if there is none.
 pub(crate) fn counterparts<'v>(
     fields: &[Field],
     elements: &[Value],
@@ -141,6 +149,23 @@ pub(crate) fn counterparts<'v>(
             && let Some(index) = candidates.iter().position(agrees)
         {
             *found = candidates.swap_remove(index);
+        }
+    }
+
+    let identity = element_identity(fields);
+    if !identity.is_empty() {
+        let key = |element: &Value| -> Vec<Value> {
+            let parts = identity.iter().map(|field| field.value_in(element).clone());
+            parts.collect()
+        };
+        let remaining = unused.into_values().flatten();
+        let mut edited: BTreeMap<_, _> = remaining.map(|other| (key(other), other)).collect();
+        for (element, found) in elements.iter().zip(&mut found) {
+            if found.is_null()
+                && let Some(other) = edited.remove(&key(element))
+            {
+                *found = other;
+            }
         }
     }
     found

@@ -1,6 +1,7 @@
 //! Structs as objects of attributes; the derive macros write the implementations.
 
 mod field;
+mod stand_ins;
 
 use std::collections::BTreeMap;
 
@@ -11,6 +12,7 @@ use pravo_model::{Entries, Name, Path, PathStep, Value};
 use crate::attribute::{AttributeValue, Mismatch};
 pub use field::{Change, Field};
 pub(crate) use field::{check_fields, with_implied_defaults};
+pub(crate) use stand_ins::completed;
 
 /// A struct whose fields are attributes. Implement it with one of the derive macros.
 ///
@@ -33,6 +35,16 @@ pub trait Object: Sized {
     const PLANS_DELETE: bool = false;
     /// `#[pravo(timeout = "1h")]`: how long a create, update or delete may take.
     const TIMEOUT_SECONDS: Option<u64> = None;
+    /// `#[pravo(user_timeouts)]`: the user can set those limits in a block `timeouts`. See
+    /// [`crate::Context::timeout`].
+    const USER_TIMEOUTS: bool = false;
+    /// `#[pravo(confirms_create)]`: `create` calls [`crate::Context::partial`] only after the
+    /// service has confirmed that this very call created the object.
+    const CONFIRMS_CREATE: bool = false;
+    /// `#[pravo(import_id = "{index}/{name}")]`: the form of the string that imports an object.
+    /// Unless the type has its own [`crate::Resource::import`], each name in braces is an attribute
+    /// that the SDK sets from that string.
+    const IMPORT_ID: Option<&'static str> = None;
     /// `#[pravo(former_name = "…")]`: the names that earlier releases had for the type, whose
     /// records can move to it.
     const FORMER_NAMES: &'static [&'static str] = &[];
@@ -82,7 +94,12 @@ pub fn block<T: Object>() -> Block {
         ..Block::default()
     };
 
-    for field in with_implied_defaults(T::fields()) {
+    let mut fields = with_implied_defaults(T::fields());
+    if T::USER_TIMEOUTS {
+        fields.push(crate::timeouts::field());
+    }
+
+    for field in fields {
         let name = Name::new_static(field.name);
         match field.attribute {
             Attribute {

@@ -5,7 +5,7 @@
 //! unknown, unless it is marked `keep_prior` or that alone would replace the object. The resource's
 //! own hooks run next, and finally the changes that force a replacement are determined.
 
-mod lists;
+pub(crate) mod lists;
 mod pairing;
 pub(crate) mod replace;
 

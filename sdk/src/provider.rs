@@ -10,7 +10,8 @@ use pravo_model::provider::{
     ApplyRequest, CurrentObject, OpenedEphemeral, PlanRequest, PlannedObject, Reply, StoredObject,
 };
 use pravo_model::schema::{
-    self, Block, Documented, ProviderSchema, ResourceFeatures, SCHEMA_FORMAT, listing,
+    self, Block, BlockDocs, Documented, ProviderSchema, ResourceFeatures, ResourceSchema,
+    SCHEMA_FORMAT, listing,
 };
 use pravo_model::{Type, Value};
 
@@ -19,7 +20,8 @@ use crate::function::FunctionDefinition;
 use crate::list::List;
 use crate::object::Object;
 use crate::registered::{
-    AnyDataSource, AnyEphemeral, AnyResource, ObjectLocation, Registered, RegisteredList,
+    AnyDataSource, AnyEphemeral, AnyResource, ListLookup, ObjectLocation, ObjectLookup, Registered,
+    RegisteredList,
 };
 use crate::resource::{DataSource, Ephemeral, Resource};
 
@@ -113,12 +115,17 @@ impl<C: 'static> Provider<C> {
             .insert(R::NAME.to_owned(), schema);
         let mut features = ResourceFeatures::default();
         features.former_names = R::FORMER_NAMES.iter().map(ToString::to_string).collect();
+        features.confirms_create = R::CONFIRMS_CREATE;
+        features.user_timeouts = R::USER_TIMEOUTS;
         R::features(&mut features);
         self.server.schema.set_features(R::NAME, features);
         self.server.schema.set_docs(
             Documented::Type(schema::Kind::Resource, R::NAME),
             registered.docs(),
         );
+        if let Some(form) = R::IMPORT_ID {
+            self.server.schema.set_import_id(R::NAME, form);
+        }
         self.server.resources.insert(R::NAME, Box::new(registered));
         self
     }
@@ -139,20 +146,44 @@ impl<C: 'static> Provider<C> {
     pub fn data_source<D: DataSource<Configuration = C>>(mut self) -> Self {
         let (registered, mut schema) = Registered::<D>::named();
         D::schema(&mut schema);
-        self.server
-            .schema
-            .data_sources
-            .insert(D::NAME.to_owned(), schema);
         if D::PURE {
             self.server.schema.set_pure(D::NAME);
         }
-        self.server.schema.set_docs(
-            Documented::Type(schema::Kind::Data, D::NAME),
-            registered.docs(),
-        );
-        self.server
-            .data_sources
-            .insert(D::NAME.to_owned(), Box::new(registered));
+        let docs = registered.docs();
+        self.with_data_source(D::NAME, Box::new(registered), schema, docs)
+    }
+
+    /// Registers a data source with the name and the attributes of a resource type. Its arguments
+    /// are the attributes marked `identity`, and [`Resource::read`] supplies the others.
+    #[must_use]
+    pub fn data_source_of<R: Resource<Configuration = C>>(self) -> Self {
+        let (lookup, schema) = ObjectLookup::<R>::new();
+        let docs = lookup.docs();
+        self.with_data_source(R::NAME, Box::new(lookup), schema, docs)
+    }
+
+    /// Registers a data source called `name` for the list of a resource type. Its arguments are
+    /// those of the list's filter, and its attribute `items` has the objects.
+    #[must_use]
+    pub fn list_data_source_of<R: List<Configuration = C>>(self, name: &str) -> Self {
+        let (lookup, schema) = ListLookup::<R>::new();
+        let docs = lookup.docs();
+        self.with_data_source(name, Box::new(lookup), schema, docs)
+    }
+
+    fn with_data_source(
+        mut self,
+        name: &str,
+        data_source: Box<dyn AnyDataSource>,
+        schema: ResourceSchema,
+        docs: BlockDocs,
+    ) -> Self {
+        let server = &mut self.server;
+        server.schema.data_sources.insert(name.to_owned(), schema);
+        server
+            .schema
+            .set_docs(Documented::Type(schema::Kind::Data, name), docs);
+        server.data_sources.insert(name.to_owned(), data_source);
         self
     }
 

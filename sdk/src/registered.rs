@@ -2,9 +2,13 @@
 //! place of the provider's structs.
 
 mod docs;
+mod import;
 mod list;
+mod lookup;
 mod planning;
 mod resource;
+mod results;
+mod upgrade;
 
 use std::any::Any;
 use std::marker::PhantomData;
@@ -18,7 +22,9 @@ use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
 use crate::nested::{any_field, keep_equivalent_spelling, rewrite_fields, with_defaults};
 use crate::object::{Field, Object, block, check_fields, with_implied_defaults};
 use crate::resource::{Context, DataSource, Ephemeral};
+use crate::timeouts;
 pub(crate) use list::RegisteredList;
+pub(crate) use lookup::{ListLookup, ObjectLookup};
 pub(crate) use resource::{AnyResource, ObjectLocation};
 
 /// A data source.
@@ -48,6 +54,7 @@ pub(crate) struct Registered<T> {
     has_blanks: bool,
     /// Whether a field is a timestamp, a URL or a UUID, whose spelling the struct does not keep.
     has_spellings: bool,
+    has_issued_once: bool,
     object: PhantomData<T>,
 }
 
@@ -80,6 +87,7 @@ impl<T: Object> Registered<T> {
             any_field(&fields, |field| lacks_null(field) || lacks_unknown(field));
         let has_blanks = any_field(&fields, |field| field.blank.is_some());
         let has_spellings = any_field(&fields, Field::has_spellings);
+        let has_issued_once = any_field(&fields, |field| field.is_issued_once);
         (
             Self {
                 fields,
@@ -88,6 +96,7 @@ impl<T: Object> Registered<T> {
                 needs_substitutes,
                 has_blanks,
                 has_spellings,
+                has_issued_once,
                 object: PhantomData,
             },
             schema,
@@ -149,6 +158,14 @@ impl<T: Object> Registered<T> {
     pub(crate) fn check_fields(&self, config: &Value) -> Diagnostics {
         let mut diagnostics = Diagnostics::default();
         check_fields(&self.fields, config, &Path::root(), &mut diagnostics);
+        if T::USER_TIMEOUTS {
+            check_fields(
+                &[timeouts::field()],
+                config,
+                &Path::root(),
+                &mut diagnostics,
+            );
+        }
         diagnostics
     }
 

@@ -130,7 +130,9 @@ pub trait Resource: Object + 'static {
             .collect()
     }
 
-    /// Updates the object in place.
+    /// Updates the object in place. A computed field of `planned` has its recorded value, or is
+    /// unknown if it is an [`crate::Attr`]. Either way, it keeps that value unless this method sets
+    /// another.
     ///
     /// # Errors
     /// Return an error if the object could not be updated.
@@ -154,13 +156,15 @@ pub trait Resource: Object + 'static {
         Ok(())
     }
 
-    /// Looks up an existing object by its ID.
+    /// Looks up an existing object by its ID. Fields that it leaves empty get their defaults. With
+    /// `#[pravo(import_id = "…")]`, most types do not need this method.
     ///
     /// # Errors
     /// Return an error if there is no such object. The default implementation reports that the type
     /// does not support import.
     fn import(id: &str, context: &Context<'_, Self::Configuration>) -> Result<Self> {
-        let _ = (id, context);
+        let _ = id;
+        context.ran_default.set(true);
         Err(Diagnostic::error(
             "Resource Import Not Implemented",
             format!(

@@ -12,14 +12,21 @@ pub struct Spelling {
     normalize: fn(&str) -> Option<String>,
     /// A valid string, for a field that must have a value before the provider has computed one.
     pub(crate) placeholder: &'static str,
+    /// Whether the strings are JSON documents, which [`crate::Json`] embeds instead of quoting.
+    pub(crate) is_json: bool,
 }
 
 impl Spelling {
     /// Describes a parsed type.
-    pub const fn new(normalize: fn(&str) -> Option<String>, placeholder: &'static str) -> Self {
+    pub const fn new(
+        normalize: fn(&str) -> Option<String>,
+        placeholder: &'static str,
+        is_json: bool,
+    ) -> Self {
         Self {
             normalize,
             placeholder,
+            is_json,
         }
     }
 

@@ -1,5 +1,7 @@
 //! Checks of configured attributes, for `#[pravo(validate = …)]`.
 
+pub(crate) mod allowed;
+
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::fmt::{Debug, Display};
@@ -8,6 +10,7 @@ use std::ops::{Bound, RangeBounds};
 use pravo_model::{Number, Value};
 use regex_lite::Regex;
 
+use self::allowed::Allowed;
 use crate::attribute::{Attr, AttributeValue};
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics};
 use crate::object::Object;
@@ -79,24 +82,26 @@ bare!([T, S] HashSet<T, S>, [T, S] HashMap<String, T, S>);
 
 /// Requires a value of at most `largest`.
 pub fn at_most<T: PartialOrd + Display>(largest: T) -> impl Fn(&T) -> Result<(), Problem> {
-    move |value| {
+    let allowed = Allowed::range(None, Some(&largest));
+    allowed.describes(move |value: &T| {
         if *value > largest {
             Err(format!("The value must be at most {largest}, got: {value}.").into())
         } else {
             Ok(())
         }
-    }
+    })
 }
 
 /// Requires a value of at least `least`.
 pub fn at_least<T: PartialOrd + Display>(least: T) -> impl Fn(&T) -> Result<(), Problem> {
-    move |value| {
+    let allowed = Allowed::range(Some(&least), None);
+    allowed.describes(move |value: &T| {
         if *value < least {
             Err(format!("The value must be at least {least}, got: {value}.").into())
         } else {
             Ok(())
         }
-    }
+    })
 }
 
 /// Requires a value between `least` and `largest`, inclusive.
@@ -104,38 +109,41 @@ pub fn between<T: PartialOrd + Display>(
     least: T,
     largest: T,
 ) -> impl Fn(&T) -> Result<(), Problem> {
-    move |value| {
+    let allowed = Allowed::range(Some(&least), Some(&largest));
+    allowed.describes(move |value: &T| {
         if *value < least || *value > largest {
             return Err(
                 format!("The value must be between {least} and {largest}, got: {value}.").into(),
             );
         }
         Ok(())
-    }
+    })
 }
 
 /// Requires one of the given strings.
 pub fn one_of(choices: &'static [&'static str]) -> impl Fn(&String) -> Result<(), Problem> {
-    move |value| {
+    let allowed = Allowed::strings(choices);
+    allowed.describes(move |value: &String| {
         if choices.contains(&value.as_str()) {
             Ok(())
         } else {
             Err(format!("The value must be one of {choices:?}, got: {value:?}.").into())
         }
-    }
+    })
 }
 
 /// Requires one of the given values of any type, such as `among([2048, 4096])`.
 pub fn among<T: PartialEq<C> + Debug, C: Debug, const N: usize>(
     choices: [C; N],
 ) -> impl Fn(&T) -> Result<(), Problem> {
-    move |value| {
+    let allowed = Allowed::debugged(&choices);
+    allowed.describes(move |value: &T| {
         if choices.iter().any(|choice| value == choice) {
             Ok(())
         } else {
             Err(format!("The value must be one of {choices:?}, got: {value:?}.").into())
         }
-    }
+    })
 }
 
 /// Requires a string that contains a match for a regular expression. Use `^` and `$` to anchor it.
@@ -221,11 +229,12 @@ pub fn each<L, T>(check: impl Check<T>) -> impl Fn(&L) -> Result<(), Problem>
 where
     for<'l> &'l L: IntoIterator<Item = &'l T>,
 {
-    move |elements| {
+    let allowed = Allowed::by(&check);
+    allowed.describes(move |elements: &L| {
         elements
             .into_iter()
             .try_for_each(|element| check.check(element))
-    }
+    })
 }
 
 /// For a type's `validate`: requires exactly one of the attributes to be set. The error is reported
@@ -259,7 +268,10 @@ pub fn titled<T>(
     summary: &'static str,
     check: impl Fn(&T) -> Result<(), Problem>,
 ) -> impl Fn(&T) -> Result<(), Problem> {
-    move |value| check(value).map_err(|problem| Problem::new(summary, problem.detail))
+    let allowed = Allowed::by(&check);
+    allowed.describes(move |value: &T| {
+        check(value).map_err(|problem| Problem::new(summary, problem.detail))
+    })
 }
 
 /// For a type's `validate`: forbids setting both attributes.

@@ -24,11 +24,11 @@ impl Api {
 }
 
 /// A greeting card.
-#[derive(Resource, Default, Deserialize)]
-#[pravo(name = "greeting_card")]
+#[derive(Resource, Deserialize)]
+#[pravo(name = "greeting_card", import_id = "{id}")]
 pub struct Card {
     /// The person to greet. Changing it replaces the card.
-    #[pravo(required, replace)]
+    #[pravo(required, replace, example = "Ann")]
     name: String,
     /// The word to greet them with.
     #[pravo(optional, default = "Hello")]
@@ -78,19 +78,13 @@ impl Resource for Card {
         }
         Ok(())
     }
-
-    /// `read` fills in the rest.
-    fn import(id: &str, _: &Context<'_, Api>) -> Result<Self> {
-        Ok(Self {
-            id: id.to_owned(),
-            ..Self::default()
-        })
-    }
 }
 
 /// The provider.
 pub fn provider() -> Provider<Api> {
-    Provider::configured(env!("CARGO_PKG_VERSION"), Ok).resource::<Card>()
+    Provider::configured(env!("CARGO_PKG_VERSION"), Ok)
+        .resource::<Card>()
+        .data_source_of::<Card>()
 }
 
 // pravo adds the token to each request, so the provider never sees it.

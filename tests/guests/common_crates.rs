@@ -6,7 +6,8 @@ use std::net::TcpStream;
 
 use anyhow::Context as _;
 use chrono::{DateTime, Utc};
-use pravo_sdk::{Context, OrError, Provider, Resource, Result};
+use pravo_sdk::serde_json::{self, json};
+use pravo_sdk::{Context, Json, Number, OrError, Provider, Resource, Result};
 use url::Url;
 use uuid::Uuid;
 
@@ -23,9 +24,12 @@ struct Hook {
     labels: HashMap<String, String>,
     #[pravo(optional, sensitive)]
     secret: String,
-    /// What `create` does besides logging: `socket`, `socket-panic`, `random` or `request`.
+    /// What `create` does besides logging: `socket`, `socket-panic`, `random`, `request` or
+    /// `numbers`.
     #[pravo(optional)]
     action: String,
+    #[pravo(optional)]
+    serial: Option<Number>,
     #[pravo(computed, keep_prior)]
     id: Uuid,
 }
@@ -48,13 +52,33 @@ impl Resource for Hook {
             "request" => {
                 let request =
                     http::Request::post(planned.url.as_str()).header("x-port", planned.port);
-                let body = pravo_sdk::serde_json::to_vec(&planned.labels)?;
+                let body = serde_json::to_vec(&planned.labels)?;
                 pravo_sdk::http::send(request.body(body).context("Invalid request")?)?;
             }
+            "numbers" => check_numbers()?,
             _ => {}
         }
         Ok(planned)
     }
+}
+
+#[derive(serde::Deserialize)]
+#[serde(tag = "type")]
+enum Rule {
+    Threshold { limit: f64 },
+}
+
+/// serde_json has to behave as it does in any other program, without features from the SDK.
+fn check_numbers() -> Result<()> {
+    let Rule::Threshold { limit } = serde_json::from_str(r#"{"type": "Threshold", "limit": 0.5}"#)?;
+    assert_eq!(limit, 0.5);
+    assert_eq!(serde_json::from_str::<serde_json::Value>("1.50")?, json!(1.5));
+    assert_eq!(json!({"b": 1, "a": 2}).to_string(), r#"{"a":2,"b":1}"#);
+
+    assert_eq!(u64::MAX.to_json()?, json!(u64::MAX));
+    assert_eq!(0.1.to_json()?, json!(0.1));
+    assert!((u128::MAX - 1).to_json().is_err(), "an ID is not rounded");
+    Ok(())
 }
 
 fn provider() -> Provider {

@@ -1,6 +1,8 @@
 //! The SDK's hooks in the real sandbox, and what its macros refuse to compile.
 
 mod common_crates;
+mod declarations;
+mod failed_changes;
 
 use std::process::Command;
 
@@ -227,8 +229,23 @@ const MISTAKES: &[(&str, &str, &str)] = &[
     ),
     (
         "Nested",
-        "struct S { #[pravo(required, identity)] a: i64 }",
-        "error: `identity` can only be used on a top-level",
+        "struct S { #[pravo(block)] a: Cell }",
+        "error: `block` can only be used on a top-level",
+    ),
+    (
+        "Resource",
+        "struct S { #[pravo(requried)] a: i64 }",
+        "error: unknown option: a field accepts required",
+    ),
+    (
+        "Resource",
+        "struct S { #[pravo(optional, issued_once)] a: String }",
+        "error: `issued_once` and `optional` are mutually exclusive",
+    ),
+    (
+        "Resource",
+        "#[pravo(user_timeouts)] struct S { #[pravo(optional)] timeouts: i64 }",
+        "error: `user_timeouts` adds the attribute timeouts",
     ),
     (
         "DataSource",

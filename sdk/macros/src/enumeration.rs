@@ -15,17 +15,24 @@ pub fn derive(input: &DeriveInput) -> Result<TokenStream, Error> {
     let name = &input.ident;
     let variants: Vec<_> = data.variants.iter().map(|variant| &variant.ident).collect();
     let labels: Vec<_> = data.variants.iter().map(label).collect::<Result<_, _>>()?;
-    let problem = format!("the value must be one of {labels:?}");
+    let default_choice = match data.variants.iter().find(|variant| is_default(variant)) {
+        Some(variant) => {
+            let label = label(variant)?;
+            quote!(Some(#label))
+        }
+        None => quote!(None),
+    };
     Ok(quote! {
         impl ::pravo_sdk::AttributeValue for #name {
             const CHOICES: &'static [&'static str] = &[#(#labels),*];
+            const DEFAULT_CHOICE: ::core::option::Option<&'static str> = ::core::option::Option::#default_choice;
             fn kind() -> ::pravo_sdk::schema::AttributeKind {
                 <::std::string::String as ::pravo_sdk::AttributeValue>::kind()
             }
             fn from_value(value: &::pravo_sdk::Value) -> ::core::result::Result<Self, ::pravo_sdk::Mismatch> {
                 match <::std::string::String as ::pravo_sdk::AttributeValue>::from_value(value)?.as_str() {
                     #(#labels => ::core::result::Result::Ok(Self::#variants),)*
-                    _ => ::core::result::Result::Err(::pravo_sdk::Mismatch::wrong(#problem)),
+                    other => ::core::result::Result::Err(::pravo_sdk::Mismatch::no_choice(other, &[#(#labels),*])),
                 }
             }
             fn to_value(&self) -> ::pravo_sdk::Value {
@@ -33,6 +40,12 @@ pub fn derive(input: &DeriveInput) -> Result<TokenStream, Error> {
             }
         }
     })
+}
+
+/// Whether `#[derive(Default)]` picks this variant.
+fn is_default(variant: &Variant) -> bool {
+    let mut attributes = variant.attrs.iter();
+    attributes.any(|attribute| attribute.path().is_ident("default"))
 }
 
 /// The string for a variant: its `rename`, or else its name in snake case.

@@ -17,7 +17,7 @@ pub enum Role {
 }
 
 /// Each row has an option, the options that it cannot be combined with, and the reason.
-const CONFLICTS: [(&str, &[&str], &str); 5] = [
+const CONFLICTS: [(&str, &[&str], &str); 6] = [
     (
         "identity",
         &["equivalent"],
@@ -38,6 +38,18 @@ const CONFLICTS: [(&str, &[&str], &str); 5] = [
         &["replace"],
         "a write-only value is not stored, so changes to it cannot be detected; add a version \
          attribute with `replace`",
+    ),
+    (
+        "issued_once",
+        &[
+            "required",
+            "optional",
+            "default",
+            "write_only",
+            "identity",
+            "block",
+        ],
+        "the service issues the secret, and only the record has it afterwards",
     ),
     (
         "block",
@@ -69,11 +81,19 @@ impl FieldOptions {
             })?;
         }
 
+        // A misspelt option comes first, because it may be the cause of the other errors.
+        options.builder_calls(field)?;
         options.check(role)?;
 
         let can_be_set = options
             .find(&[
-                "required", "optional", "computed", "default", "flatten", "block",
+                "required",
+                "optional",
+                "computed",
+                "default",
+                "flatten",
+                "block",
+                "issued_once",
             ])
             .is_some();
         if role == Role::Resource && !can_be_set {
@@ -135,7 +155,7 @@ impl FieldOptions {
             return Err(Error::new_spanned(word, "`path` requires `identity`"));
         }
         if role == Role::Nested
-            && let Some(word) = self.find(&["identity", "block"])
+            && let Some(word) = self.find(&["path", "block"])
         {
             return Err(Error::new_spanned(
                 word,
@@ -153,9 +173,11 @@ impl FieldOptions {
         {
             (
                 "required" | "optional" | "computed" | "sensitive" | "write_only" | "keep_prior"
-                | "identity" | "path" | "replace" | "block",
+                | "identity" | "path" | "replace" | "block" | "issued_once",
                 None,
             ) => Ok(quote!(.#word())),
+            ("flatten", None) => Ok(TokenStream::new()),
+            ("example", Some(example)) => Ok(quote!(.example(&#adapter::default_value(#example)))),
             ("replace", Some(decide)) => Ok(quote!(.replace_if(#decide))),
             ("default", Some(default)) => {
                 Ok(quote!(.default_value(&#adapter::default_value(#default))))
@@ -170,8 +192,8 @@ impl FieldOptions {
                 word,
                 "unknown option: a field accepts required, optional, computed, sensitive, \
                  write_only, keep_prior, identity, path, block, replace, replace = FUNCTION, \
-                 default = VALUE, validate = CHECK, equivalent = FUNCTION, rename = STRING and \
-                 deprecated = STRING, or only flatten",
+                 issued_once, default = VALUE, example = VALUE, validate = CHECK, \
+                 equivalent = FUNCTION, rename = STRING and deprecated = STRING, or only flatten",
             )),
         };
         self.0.iter().map(call).collect()
@@ -193,7 +215,8 @@ impl FieldOptions {
             return Some((word, "in a resource"));
         }
 
-        let is_computed_by_provider = self.has("computed") && !self.has("default");
+        let is_computed_by_provider =
+            self.find(&["computed", "issued_once"]).is_some() && !self.has("default");
         if !is_computed_by_provider && let Some(word) = self.find(&["keep_prior"]) {
             return Some((word, "on a computed attribute without a default"));
         }

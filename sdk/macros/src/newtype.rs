@@ -20,6 +20,8 @@ pub fn derive(input: &DeriveInput) -> Result<TokenStream, Error> {
         impl #impl_generics ::pravo_sdk::AttributeValue for #name #type_generics #where_clause {
             const FORM: ::pravo_sdk::attribute::Form = #inner::FORM;
             const CHOICES: &'static [&'static str] = #inner::CHOICES;
+            const DEFAULT_CHOICE: ::core::option::Option<&'static str> = #inner::DEFAULT_CHOICE;
+            const RANGE: ::pravo_sdk::attribute::IntegerRange = #inner::RANGE;
             const SPELLING: ::core::option::Option<::pravo_sdk::attribute::Spelling> = #inner::SPELLING;
             fn nested_fields() -> ::std::vec::Vec<::pravo_sdk::Field> {
                 #inner::nested_fields()

@@ -8,7 +8,9 @@ use crate::field_options::{FieldOptions, Role};
 use crate::struct_options::StructOptions;
 
 /// Options that only work if the schema or the planner can reach the field.
-const RULE_OPTIONS: [&str; 7] = [
+const RULE_OPTIONS: [&str; 9] = [
+    "identity",
+    "issued_once",
     "equivalent",
     "default",
     "validate",
@@ -64,6 +66,12 @@ pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
             continue;
         }
 
+        if struct_options.has_user_timeouts && label == "timeouts" {
+            return Err(Error::new_spanned(
+                ident,
+                "`user_timeouts` adds the attribute timeouts by itself: remove this field",
+            ));
+        }
         if readers.iter().any(|(other, _)| *other == label) {
             return Err(Error::new_spanned(
                 ident,

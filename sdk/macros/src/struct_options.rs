@@ -8,13 +8,14 @@ use syn::{DeriveInput, Error, Field, FieldsNamed, Ident, LitInt, LitStr};
 use crate::field_options::Role;
 
 const USAGE: &str = "unknown option: a struct accepts name, version and deprecated; a resource \
-                     also accepts bulk, repeatable, expires, plans_delete, plan_reads, timeout and \
-                     former_name";
+                     also accepts bulk, repeatable, expires, plans_delete, plan_reads, timeout, \
+                     user_timeouts, confirms_create, import_id and former_name";
 
 /// The options on a struct, as opposed to those on its fields.
 pub struct StructOptions {
     /// The constants of `Object` that the options set.
     pub constants: TokenStream,
+    pub has_user_timeouts: bool,
     /// The fields that `plan_reads(…)` lists, if the struct has that option.
     plan_reads: Option<Vec<Ident>>,
 }
@@ -26,6 +27,7 @@ impl StructOptions {
         let mut deprecated = quote!(None);
         let mut extra_constants = Vec::new();
         let mut plan_reads = None;
+        let mut has_user_timeouts = false;
         let mut former_names = Vec::<LitStr>::new();
 
         for attribute in input
@@ -42,6 +44,12 @@ impl StructOptions {
                     ("repeatable", Role::Resource) => extra_constants.push(quote! { const REPEATABLE: bool = true; }),
                     ("expires", Role::Resource) => extra_constants.push(quote! { const EXPIRES: bool = true; }),
                     ("plans_delete", Role::Resource) => extra_constants.push(quote! { const PLANS_DELETE: bool = true; }),
+                    ("confirms_create", Role::Resource) => extra_constants.push(quote! { const CONFIRMS_CREATE: bool = true; }),
+                    ("user_timeouts", Role::Resource) => has_user_timeouts = true,
+                    ("import_id", Role::Resource) => {
+                        let form: LitStr = meta.value()?.parse()?;
+                        extra_constants.push(quote! { const IMPORT_ID: ::core::option::Option<&'static str> = ::core::option::Option::Some(#form); });
+                    }
                     ("plan_reads", Role::Resource) => plan_reads = Some(field_names(meta.input, fields)?),
                     ("former_name", Role::Resource) => former_names.push(meta.value()?.parse()?),
                     ("timeout", Role::Resource) => {
@@ -59,10 +67,12 @@ impl StructOptions {
             const VERSION: u64 = #version;
             const DEPRECATED: ::core::option::Option<&'static str> = ::core::option::Option::#deprecated;
             const FORMER_NAMES: &'static [&'static str] = &[#(#former_names),*];
+            const USER_TIMEOUTS: bool = #has_user_timeouts;
             #(#extra_constants)*
         };
         Ok(Self {
             constants,
+            has_user_timeouts,
             plan_reads,
         })
     }

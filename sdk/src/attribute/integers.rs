@@ -8,6 +8,35 @@ use pravo_model::{Type, Value};
 
 use super::{AttributeValue, Mismatch, mismatch_error};
 
+/// The bounds of an integer type that are worth showing to a user. Those of 32 bits and more are
+/// only checked.
+#[derive(Clone, Copy)]
+pub struct IntegerRange {
+    pub(crate) minimum: Option<i64>,
+    pub(crate) maximum: Option<i64>,
+}
+
+impl IntegerRange {
+    pub(super) const UNBOUNDED: Self = Self {
+        minimum: None,
+        maximum: None,
+    };
+
+    const fn of(bits: u32, is_signed: bool) -> Self {
+        if bits >= 32 {
+            return Self {
+                minimum: if is_signed { None } else { Some(0) },
+                maximum: None,
+            };
+        }
+        let minimum = if is_signed { -(1 << (bits - 1)) } else { 0 };
+        Self {
+            minimum: Some(minimum),
+            maximum: Some(minimum + (1 << bits) - 1),
+        }
+    }
+}
+
 /// Converts a number to the integer type `T`, whose range is from `least` to `largest`.
 fn integer<T: FromStr + Display>(value: &Value, least: T, largest: T) -> Result<T, Mismatch> {
     let Value::Number(number) = value else {
@@ -33,6 +62,7 @@ fn number(integer: &dyn Display) -> Value {
 macro_rules! fixed_width_integers {
     ($($type:ty),*) => {$(
         impl AttributeValue for $type {
+            const RANGE: IntegerRange = IntegerRange::of(Self::BITS, Self::MIN != 0);
             fn kind() -> AttributeKind {
                 AttributeKind::Type(Type::Number)
             }
@@ -52,6 +82,7 @@ fixed_width_integers!(i8, i16, i32, i128, u8, u16, u32, u64, u128);
 macro_rules! pointer_width_integers {
     ($($type:ty as $in_component:ty),*) => {$(
         impl AttributeValue for $type {
+            const RANGE: IntegerRange = IntegerRange::of(Self::BITS, Self::MIN != 0);
             fn kind() -> AttributeKind {
                 AttributeKind::Type(Type::Number)
             }

@@ -1,10 +1,11 @@
-//! Timestamps, URLs and UUIDs from other crates as string attributes. Each is behind the feature of
-//! its crate.
+//! JSON text, and timestamps, URLs and UUIDs from other crates, as string attributes. Each of the
+//! latter is behind the feature of its crate.
 
+use pravo_model::json::plain;
 use pravo_model::schema::AttributeKind;
 use pravo_model::{Type, Value};
 
-use super::{Attr, AttributeValue, FieldType, Form, Mismatch, Spelling, mismatch_error};
+use super::{Attr, AttributeValue, FieldType, Form, JsonText, Mismatch, Spelling, mismatch_error};
 use crate::validators::{Check, Problem};
 
 /// A type that is parsed from a string, and has several spellings for one value.
@@ -13,6 +14,8 @@ trait Parsed: Sized {
     const EXPECTED: &'static str;
     /// The value of a computed field until the provider sets it.
     const PLACEHOLDER: &'static str;
+    /// Whether the string is a JSON document.
+    const IS_JSON: bool = false;
 
     /// Fails with the reason, which must not quote the text: a URL may contain a password.
     fn parse(text: &str) -> Result<Self, String>;
@@ -51,8 +54,11 @@ macro_rules! parsed_attribute {
                 has_spellings: true,
                 ..Form::SCALAR
             };
-            const SPELLING: Option<Spelling> =
-                Some(Spelling::new(normalize::<Self>, Self::PLACEHOLDER));
+            const SPELLING: Option<Spelling> = Some(Spelling::new(
+                normalize::<Self>,
+                Self::PLACEHOLDER,
+                Self::IS_JSON,
+            ));
 
             fn kind() -> AttributeKind {
                 AttributeKind::Type(Type::String)
@@ -86,6 +92,26 @@ macro_rules! string_default {
         }
     )*};
 }
+
+impl Parsed for JsonText {
+    const EXPECTED: &'static str = "JSON";
+    const PLACEHOLDER: &'static str = "null";
+    const IS_JSON: bool = true;
+
+    fn parse(text: &str) -> Result<Self, String> {
+        text.parse().map_err(|mismatch: Mismatch| mismatch.problem)
+    }
+
+    fn write(&self) -> Option<String> {
+        Some(self.as_str().to_owned())
+    }
+
+    fn write_normalized(&self) -> Option<String> {
+        Some(plain::to_text(self.document()))
+    }
+}
+
+parsed_attribute!(JsonText);
 
 #[cfg(any(feature = "chrono", feature = "jiff", feature = "time"))]
 const TIMESTAMP: &str = "a timestamp in the form of RFC 3339, such as 2030-01-31T12:00:00Z";

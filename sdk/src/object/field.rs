@@ -1,11 +1,12 @@
 //! One attribute of an object: its schema, options and checks.
 
 use pravo_model::schema::{Attribute, AttributeKind, Nesting};
-use pravo_model::{Entries, Path, PathStep, Type, Value};
+use pravo_model::{Entries, Number, Path, PathStep, Type, Value};
 
 use crate::attribute::{AttributeValue, Mismatch, Spelling};
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics};
 use crate::validators::Problem;
+use crate::validators::allowed::Allowed;
 
 /// A change to one attribute, for deciding whether it forces a replacement.
 #[derive(Clone, Copy, Debug)]
@@ -44,6 +45,10 @@ pub struct Field {
     pub(crate) attribute: Attribute,
     pub(crate) default: Option<Value>,
     pub(crate) keeps_prior: bool,
+    pub(crate) is_issued_once: bool,
+    pub(crate) example: Option<Value>,
+    /// The values that the type and the checks are known to allow.
+    pub(crate) allowed: Allowed,
     /// Whether the attribute is marked `identity`.
     pub(crate) identifies: bool,
     pub(crate) is_path: bool,
@@ -57,11 +62,13 @@ pub struct Field {
     /// Whether the Rust type can represent an unknown value.
     pub(crate) holds_unknown: bool,
     /// Whether the Rust type can represent null.
-    holds_null: bool,
-    choices: &'static [&'static str],
+    pub(super) holds_null: bool,
+    pub(super) choices: &'static [&'static str],
+    /// The value that `Default::default` gives, if the Rust type is an enum.
+    pub(super) default_choice: Option<&'static str>,
     /// The placeholder that the planning hooks get if they do not read this field.
     pub(crate) blank: Option<Value>,
-    pub(super) is_block: bool,
+    pub(crate) is_block: bool,
     checks: Vec<Check>,
     /// Checks that the Rust type can represent a value.
     check_type: fn(&Value) -> Result<(), Mismatch>,
@@ -105,11 +112,20 @@ impl Field {
             }
         };
 
+        let allowed = Allowed {
+            minimum: T::RANGE.minimum.map(Number::from),
+            maximum: T::RANGE.maximum.map(Number::from),
+            ..Allowed::strings(T::CHOICES)
+        };
+
         Self {
             name,
             attribute,
             default: None,
             keeps_prior: false,
+            is_issued_once: false,
+            example: None,
+            allowed,
             identifies: false,
             is_path: false,
             replaces: None,
@@ -119,6 +135,7 @@ impl Field {
             holds_unknown,
             holds_null,
             choices: T::CHOICES,
+            default_choice: T::DEFAULT_CHOICE,
             blank: None,
             is_block: false,
             checks: Vec::new(),
@@ -216,7 +233,22 @@ impl Field {
         self
     }
 
-    /// The attribute identifies the real object.
+    /// The service shows this secret only when it issues it. The attribute is computed, sensitive
+    /// and kept through updates, and a result without it keeps the recorded value.
+    #[must_use]
+    pub fn issued_once(mut self) -> Self {
+        self.is_issued_once = true;
+        self.computed().sensitive().keep_prior()
+    }
+
+    /// Sets the value that the generated documentation shows in its example.
+    #[must_use]
+    pub fn example(mut self, value: &impl AttributeValue) -> Self {
+        self.example = Some(value.to_value());
+        self
+    }
+
+    /// The attribute identifies the real object, or an element of a collection.
     #[must_use]
     pub fn identity(mut self) -> Self {
         self.identifies = true;
@@ -264,6 +296,7 @@ impl Field {
     where
         C: crate::validators::Check<T> + 'static,
     {
+        self.allowed.restrict(Allowed::by(&check));
         self.checks
             .push(Box::new(move |value| match T::from_value(value) {
                 Ok(typed) => check.check(&typed),
@@ -302,6 +335,12 @@ impl Field {
         self.spelling.is_some()
     }
 
+    /// Whether the attribute is a [`crate::JsonText`], or a collection of them.
+    pub(crate) fn is_json_text(&self) -> bool {
+        self.spelling
+            .is_some_and(|spelling| spelling.of_type.is_json)
+    }
+
     /// Whether two values of the attribute mean the same, by its type or its `equivalent` function.
     pub(crate) fn are_equivalent(&self, one: &Value, other: &Value) -> bool {
         if let Some(normalized) = self.normalized(one)
@@ -322,7 +361,7 @@ impl Field {
     }
 
     /// A substitute for the value of a bare timestamp, URL or UUID, which has no empty value.
-    fn placeholder(&self) -> Option<Value> {
+    pub(crate) fn placeholder(&self) -> Option<Value> {
         let placeholder = Value::from(self.spelling?.of_type.placeholder);
         if self.holds_null || (self.check_type)(&placeholder).is_err() {
             return None;

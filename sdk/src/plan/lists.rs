@@ -7,11 +7,11 @@ use pravo_model::Value;
 use pravo_model::contract::shape::each;
 use pravo_model::schema::Nesting;
 
-use crate::nested::{rewrite_fields, without_fields};
+use crate::nested::{element_identity, rewrite_fields, without_fields};
 use crate::object::Field;
 
 /// The record with its lists in the order of `desired`, and null for each new element.
-pub(super) fn align_with_desired(fields: &[Field], prior: &Value, desired: &Value) -> Value {
+pub(crate) fn align_with_desired(fields: &[Field], prior: &Value, desired: &Value) -> Value {
     rewrite_fields(fields, prior, desired, &|field, prior, desired| {
         if field.nesting() != Some(Nesting::List) {
             return None;
@@ -32,7 +32,8 @@ pub(super) fn align_with_desired(fields: &[Field], prior: &Value, desired: &Valu
 }
 
 /// Finds the old element for each new element, in three rounds: by all configured values, by a
-/// single value that is unique, and by the required values together.
+/// single value that is unique, and by the required values together. If the elements have an
+/// `identity`, it takes the place of the last two rounds.
 fn counterparts<'v>(
     fields: &[Field],
     old: &'v [Value],
@@ -55,8 +56,15 @@ fn counterparts<'v>(
         .collect();
     pairing.pair_by(|element| Some(configured_values(&configured, element)));
 
+    let identity = element_identity(fields);
+    if !identity.is_empty() {
+        pairing.pair_by(|element| Some(configured_values(&identity, element)));
+        return pairing.found;
+    }
+
     // An edited element is recognised by a value that no other element has, such as its name. A
-    // flag is no such value, and neither is an option next to required attributes.
+    // flag or a choice, such as a role, is no such value, and neither is an option next to required
+    // attributes.
     let required: Vec<_> = configured
         .iter()
         .copied()
@@ -67,7 +75,10 @@ fn counterparts<'v>(
     } else {
         &required
     };
-    for field in identifying {
+    for field in identifying
+        .iter()
+        .filter(|field| field.allowed.choices.is_empty())
+    {
         let old_counts = count_values(field, old);
         let new_counts = count_values(field, new);
         pairing.pair_by(|element| {

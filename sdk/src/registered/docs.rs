@@ -1,6 +1,6 @@
-//! The defaults and replacement rules that `pravo provider docs` shows.
+//! The defaults, allowed values and replacement rules that the schema documents.
 
-use pravo_model::json;
+use pravo_model::json::{self, plain};
 use pravo_model::schema::{AttributeDocs, BlockDocs};
 
 use super::Registered;
@@ -18,15 +18,17 @@ fn collect(fields: &[Field], prefix: &str, docs: &mut BlockDocs) {
     for field in fields {
         let path = format!("{prefix}{}", field.name);
         collect(&field.nested, &format!("{path}."), docs);
-        let default = documented_default(field);
-        if default.is_some() || field.always_replaces {
-            docs.insert(
-                path,
-                AttributeDocs {
-                    default,
-                    forces_replacement: field.always_replaces,
-                },
-            );
+        let allowed = &field.allowed;
+        let documented = AttributeDocs {
+            default: documented_default(field),
+            forces_replacement: field.always_replaces,
+            choices: allowed.choices.iter().map(plain::to_text).collect(),
+            minimum: allowed.minimum.as_ref().map(ToString::to_string),
+            maximum: allowed.maximum.as_ref().map(ToString::to_string),
+            example: field.example.as_ref().map(plain::to_text),
+        };
+        if documented != AttributeDocs::default() {
+            docs.insert(path, documented);
         }
     }
 }

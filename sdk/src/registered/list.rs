@@ -7,6 +7,7 @@ use pravo_model::provider::Reply;
 use pravo_model::schema::{ResourceSchema, listing};
 use pravo_model::{Type, Value};
 
+use super::results::ResultOrigin;
 use super::{AnyDataSource, Registered, run_with_context};
 use crate::{AttributeValue, Context, Diagnostics, List, Listed, Result};
 
@@ -49,7 +50,7 @@ impl<R: List> RegisteredList<R> {
                 ("name", Value::string(name)),
                 (
                     "object",
-                    known_part(&self.resource.storable(object.to_value())),
+                    known_part(&self.resource.result(object.to_value(), ResultOrigin::NONE)),
                 ),
             ])
         };

@@ -14,6 +14,7 @@ use crate::nested::{rewrite_fields, without_fields};
 use crate::object::Change;
 use crate::plan::{apply_hook_changes, plan_from_schema, replace};
 use crate::resource::{Plan, Resource};
+use crate::timeouts;
 
 /// A plan between the schema's rules and the reply.
 struct Draft<'a, R: Resource> {
@@ -30,6 +31,40 @@ struct Draft<'a, R: Resource> {
 
 impl<R: Resource> Registered<R> {
     pub(super) fn plan_all(
+        &self,
+        requests: &[PlanRequest],
+        configuration: Option<&R::Configuration>,
+    ) -> Vec<Reply<PlannedObject>> {
+        if !R::USER_TIMEOUTS {
+            return self.plan_attributes(requests, configuration);
+        }
+
+        // A new time limit changes nothing in the service, so it must make no value unknown.
+        let without_timeouts: Vec<PlanRequest> = requests
+            .iter()
+            .map(|request| PlanRequest {
+                prior: timeouts::removed(&request.prior),
+                config: timeouts::removed(&request.config),
+                proposed: timeouts::removed(&request.proposed),
+                private: request.private.clone(),
+            })
+            .collect();
+        let mut replies = self.plan_attributes(&without_timeouts, configuration);
+        for (request, reply) in requests.iter().zip(&mut replies) {
+            let is_deletion = request.proposed.is_null();
+            let source = if is_deletion {
+                &request.prior
+            } else {
+                &request.config
+            };
+            if let Some(plan) = &mut reply.value {
+                timeouts::copy(source, &mut plan.planned);
+            }
+        }
+        replies
+    }
+
+    fn plan_attributes(
         &self,
         requests: &[PlanRequest],
         configuration: Option<&R::Configuration>,

@@ -1,17 +1,23 @@
 //! A resource type behind an object-safe trait.
 
 use std::any::Any;
+use std::borrow::Cow;
+use std::time::Duration;
 
-use pravo_model::contract::shape::{each, known_part};
 use pravo_model::provider::{ApplyRequest, CurrentObject, PlanRequest, PlannedObject, Reply};
-use pravo_model::{Name, Type, Value, json};
+use pravo_model::schema::timeouts::{
+    by_default as default_timeout, configured as configured_timeout,
+};
+use pravo_model::{Name, Type, Value};
 
+use super::results::ResultOrigin;
+use super::upgrade::upgrade;
 use super::{Registered, configured_state, failed_reply};
 use crate::context::Context;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
-use crate::nested::{keep_equivalent_spelling, rewrite_fields, with_defaults, without_fields};
+use crate::nested::{rewrite_fields, with_defaults, without_nulls};
 use crate::resource::Resource;
-use crate::rounding::restore_exact_numbers;
+use crate::{recorded, timeouts};
 
 /// Where the objects of a type exist: in a remote service, or only in the record or a local file.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -98,7 +104,9 @@ impl<R: Resource> AnyResource for Registered<R> {
         results
             .zip(contexts)
             .zip(objects)
-            .map(|((result, context), recorded)| self.reply(context, result, &recorded.value))
+            .map(|((result, context), recorded)| {
+                self.reply(context, result, ResultOrigin::of_read(&recorded.value))
+            })
             .collect()
     }
 
@@ -108,12 +116,35 @@ impl<R: Resource> AnyResource for Registered<R> {
         configuration: &dyn Any,
         location: ObjectLocation,
     ) -> Reply<CurrentObject> {
-        let mut reply = self.run_with_context(
-            configuration,
-            &request.private,
-            &request.planned,
-            |context| self.apply_change(request, context, location),
-        );
+        let configuration = match configured_state(configuration) {
+            Ok(configuration) => configuration,
+            Err(problems) => return failed_reply(problems),
+        };
+        if self.changes_only_timeouts(request) {
+            return Reply::of(CurrentObject {
+                value: request.planned.clone(),
+                private: request.private.clone(),
+            });
+        }
+
+        let origin = ResultOrigin {
+            expected: &request.planned,
+            record: &request.prior,
+        };
+        let mut context = Context::with_private(configuration, &request.private);
+        context.timeout = self.timeout(request);
+        #[cfg(target_arch = "wasm32")]
+        let save_checkpoint = |partial: Value, private: &[u8]| {
+            let object = self.partial_result(partial, origin);
+            crate::guest::save_checkpoint(&object, &self.kind, private);
+        };
+        #[cfg(target_arch = "wasm32")]
+        if !request.planned.is_null() {
+            context.save_checkpoint = Some(&save_checkpoint);
+        }
+
+        let result = self.apply_change(request, &context, location);
+        let mut reply = self.reply(context, result, origin);
         if !reply.has_errors()
             && let Some(object) = &reply.value
         {
@@ -125,8 +156,8 @@ impl<R: Resource> AnyResource for Registered<R> {
     }
 
     fn import(&self, id: &str, configuration: &dyn Any) -> Reply<CurrentObject> {
-        self.run_with_context(configuration, &[], &Value::Null, |context| {
-            R::import(id, context).map(Some)
+        configured_state(configuration).map_or_else(failed_reply, |configuration| {
+            self.import_object(id, Context::new(configuration))
         })
     }
 
@@ -136,6 +167,14 @@ impl<R: Resource> AnyResource for Registered<R> {
 }
 
 impl<R: Resource> Registered<R> {
+    /// The time limit of a change, as [`Context::timeout`] describes it.
+    fn timeout(&self, request: &ApplyRequest) -> Duration {
+        match configured_timeout(request) {
+            Some(limit) if R::USER_TIMEOUTS => limit,
+            _ => default_timeout(R::TIMEOUT_SECONDS),
+        }
+    }
+
     /// Calls the type's `delete`, `create` or `update`. Returns `None` after a deletion.
     fn apply_change(
         &self,
@@ -172,87 +211,36 @@ impl<R: Resource> Registered<R> {
         Ok(Some(updated))
     }
 
-    fn run_with_context(
-        &self,
-        configuration: &dyn Any,
-        private: &[u8],
-        expected: &Value,
-        operation: impl FnOnce(&Context<'_, R::Configuration>) -> Result<Option<R>>,
-    ) -> Reply<CurrentObject> {
-        configured_state(configuration).map_or_else(failed_reply, |configuration| {
-            let context = Context::with_private(configuration, private);
-            let result = operation(&context);
-            self.reply(context, result, expected)
-        })
-    }
-
-    /// Converts the result of an operation into its reply. `expected` is the plan or the record
-    /// that the operation has started from, whose exact numbers and spellings are kept.
-    fn reply(
-        &self,
-        context: Context<'_, R::Configuration>,
-        result: Result<Option<R>>,
-        expected: &Value,
-    ) -> Reply<CurrentObject> {
-        let private = context.private();
-        let Reply { value, diagnostics } = context.finish(
-            result.map(|object| object.map_or(Value::Null, |object| object.to_value())),
-            |partial| partial,
-        );
-        Reply {
-            value: value.map(|value| CurrentObject {
-                value: self.storable(keep_equivalent_spelling(
-                    &self.fields,
-                    restore_exact_numbers(value, expected),
-                    expected,
-                )),
-                private,
-            }),
-            diagnostics,
-        }
-    }
-
-    /// The plan with the write-only values, which are in the configuration only.
+    /// The plan with the write-only values, which are in the configuration only. In an update, it
+    /// also has the record's computed values.
     fn decode_planned(&self, request: &ApplyRequest) -> Result<R> {
-        if !self.has_write_only {
-            return Ok(self.decode_plan(&request.planned, &request.config)?);
+        let mut planned = Cow::Borrowed(&request.planned);
+        if self.has_write_only {
+            let config = with_defaults(&self.fields, &request.config);
+            planned = Cow::Owned(rewrite_fields(
+                &self.fields,
+                &planned,
+                &config,
+                &|field, _, config| {
+                    field
+                        .attribute
+                        .write_only
+                        .then(|| field.value_in(config).clone())
+                },
+            ));
         }
-        let config = with_defaults(&self.fields, &request.config);
-        let planned = rewrite_fields(
-            &self.fields,
-            &request.planned,
-            &config,
-            &|field, _, config| {
-                field
-                    .attribute
-                    .write_only
-                    .then(|| field.value_in(config).clone())
-            },
-        );
+        if self.needs_substitutes && !request.prior.is_null() {
+            planned = Cow::Owned(recorded::fill_plan(&self.fields, &planned, &request.prior));
+        }
         Ok(self.decode_plan(&planned, &request.config)?)
     }
 
-    /// A result without write-only values. Nested computed attributes that were not filled in are
-    /// null.
-    pub(super) fn storable(&self, mut value: Value) -> Value {
-        if self.has_write_only {
-            value = without_fields(&self.fields, &value, |field| field.attribute.write_only);
-        }
-        let Value::Map(attributes) = &mut value else {
-            return value;
-        };
-        for field in &self.fields {
-            if field.attribute.write_only {
-                attributes.insert(Name::new_static(field.name), Value::Null);
-            } else if let Some(nesting) = field.nesting()
-                && let Some(inner) = attributes
-                    .get_mut(field.name)
-                    .filter(|inner| !inner.is_unknown() && !inner.is_wholly_known())
-            {
-                *inner = each(nesting, inner, known_part);
-            }
-        }
-        value
+    /// Whether an update changes nothing but the block `timeouts`, which the service does not know.
+    fn changes_only_timeouts(&self, request: &ApplyRequest) -> bool {
+        let rest = |object| without_nulls(&self.fields, &timeouts::removed(object));
+        R::USER_TIMEOUTS
+            && request.planned != request.prior
+            && rest(&request.planned) == rest(&request.prior)
     }
 }
 
@@ -287,49 +275,4 @@ fn left_unknown(type_name: &str, value: &Value) -> Vec<Diagnostic> {
         Diagnostic::error("Provider returned an unknown value", detail).at_attribute(name)
     };
     unknown.map(|(name, _)| error(name)).collect()
-}
-
-/// Upgrades a stored object to the current schema. Removed attributes are dropped, and missing ones
-/// are null.
-fn upgrade<R: Resource>(kind: &Type, version: u64, stored: &[u8]) -> Result<Value> {
-    let broken =
-        |detail: String| Diagnostic::error("Unable to Read Previously Saved State", detail);
-    let mut stored = pravo_model::json::parse(stored)
-        .map_err(|error| broken(format!("The record is not valid JSON: {error}.")))?;
-    if !stored.is_object() {
-        return Err(broken("The record is not a JSON object.".to_owned()).into());
-    }
-
-    if version != R::VERSION {
-        stored = R::upgrade(version, stored)?;
-    }
-    drop_removed(&mut stored, kind);
-    json::decode(&stored, kind).map_err(|error| {
-        broken(format!("The record does not fit {}: {error}.", R::NAME))
-            .at(error.path.clone())
-            .into()
-    })
-}
-
-/// Drops the attributes that the type no longer has, at every depth.
-fn drop_removed(stored: &mut serde_json::Value, kind: &Type) {
-    use serde_json::Value::{Array, Object};
-    match (stored, kind) {
-        (Object(attributes), Type::Object(kinds)) => {
-            attributes.retain(|name, value| {
-                let Some(kind) = kinds.get(name.as_str()) else {
-                    return false;
-                };
-                drop_removed(value, kind);
-                true
-            });
-        }
-        (Object(entries), Type::Map(kind)) => entries
-            .values_mut()
-            .for_each(|entry| drop_removed(entry, kind)),
-        (Array(elements), Type::List(kind) | Type::Set(kind)) => elements
-            .iter_mut()
-            .for_each(|element| drop_removed(element, kind)),
-        _ => {}
-    }
 }

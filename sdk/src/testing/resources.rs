@@ -195,12 +195,7 @@ impl Lab {
     }
 
     fn ask_apply(&self, type_name: &str, request: &ApplyRequest) -> Result<CurrentObject> {
-        let seconds = self
-            .server
-            .schema()
-            .resources
-            .get(type_name)
-            .and_then(|schema| schema.apply_seconds);
+        let seconds = self.server.schema().apply_seconds(type_name, request);
         self.host.apply(seconds, || {
             self.server.apply(&self.configured, type_name, request)
         })

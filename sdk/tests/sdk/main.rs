@@ -1,15 +1,20 @@
 //! Tests that use the SDK as a provider author would.
 
+mod allowed_values;
 mod common_crates;
 mod common_types;
 mod defaults;
 mod examples;
 mod harness;
+mod imports;
+mod json_text;
+mod lookups;
 mod planning;
-/// What `pravo provider new` wrote in version 0.1.0. It must never be edited.
 mod replacements;
 mod services;
 mod tcp;
+mod timeouts;
+mod updates;
 mod values;
 
 /// A value written as JSON, with `"?"` for an unknown.

@@ -20,7 +20,7 @@ test("relations are among the features of their type", () => {
 test("confirmed creates and time limits are features of their type", () => {
   const members = { confirmsCreate: true, userTimeouts: true };
   assert.equal(described({}, {}, "features", "acme_note"), null);
-  assert.deepEqual(described({}, members, "features", "acme_note"), { confirms_create: true, user_timeouts: true, deletion_settings: ["timeouts"] });
+  assert.deepEqual(described({}, members, "features", "acme_note"), { confirms_create: true, user_timeouts: true });
 
   const timeouts = described({}, members, "resources", "acme_note", "block", "blocks", "timeouts");
   assert.equal(part(timeouts, "nesting"), "single");
@@ -41,8 +41,8 @@ test("the documentation has choices, ranges, examples and the form of the import
     attributes: {
       name: { forces_replacement: true, example: '"web"' },
       ratio: { minimum: "-0.000000125", maximum: "0.5" },
-      quota: { maximum: "18446744073709551616", integer: true, example: "9223372036854775808" },
-      "rules.ports": { minimum: "0", integer: true },
+      quota: { maximum: "18446744073709551616", example: "9223372036854775808" },
+      "rules.ports": { minimum: "0" },
       "rules.protocols": { choices: ['"tcp"', '"udp"'] },
       "login.kind": { choices: ['"key"'] },
     },

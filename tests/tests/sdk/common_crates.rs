@@ -7,6 +7,7 @@ use crate::network::run;
 use crate::network::servers::Server;
 
 const APPLY: &str = "apply --auto-approve";
+const LONG_NUMBER: &str = "123456789012345678901234567890.0123456789";
 const SECRET: &str = "correct-horse-staple";
 
 const DEPENDENCIES: &str = r#"
@@ -79,10 +80,13 @@ fn a_provider_uses_common_crates() {
     root(r#"url: "https://a.example", port: 65536"#)
         .pravo("validate")
         .exits(1)
-        .says(&["between 0 and 65535", "port: 65536"]);
+        .says(&["out of bound <=65535", "port: 65536"]);
     values_keep_their_spelling(&root(
         r#"url: "HTTPS://A.example", expires: "2030-01-01T02:00:00+02:00", labels: {b: "2", a: "1"}"#,
     ));
+    numbers_are_exact_without_features_of_serde_json(&root(&format!(
+        r#"url: "https://a.example", action: "numbers", serial: {LONG_NUMBER}"#
+    )));
     the_log_arrives(&root(&format!(
         r#"url: "https://a.example", secret: "{SECRET}""#
     )));
@@ -105,6 +109,15 @@ fn values_keep_their_spelling(root: &Sandbox) {
     root.pravo("output hook.expires")
         .exits(0)
         .prints(&["2030-01-01T02:00:00+02:00"]);
+}
+
+fn numbers_are_exact_without_features_of_serde_json(root: &Sandbox) {
+    root.pravo(APPLY).exits(0);
+    root.pravo("plan --refresh=all --detailed-exitcode")
+        .exits(0);
+    root.pravo("output hook.serial")
+        .exits(0)
+        .prints(&[LONG_NUMBER]);
 }
 
 fn the_log_arrives(root: &Sandbox) {

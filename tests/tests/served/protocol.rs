@@ -12,6 +12,7 @@ for_both!(
     data_sources_ephemerals_functions_and_write_only_attributes,
     failures_leave_a_true_state,
     private_data_reaches_every_step,
+    a_confirmed_create_is_tainted_and_an_update_keeps_its_checkpoint,
     an_interrupt_stops_a_create,
     unknown_settings_stop_only_what_has_to_be_read,
     a_misspelt_function_is_named,
@@ -145,6 +146,34 @@ fn private_data_reaches_every_step(client: &str) {
     declare(false);
     let destroyed = project.run("destroy -auto-approve").exits(0);
     destroyed.prints(&["The data will be lost", "/plan/create/read", "/delete"]);
+}
+
+fn a_confirmed_create_is_tainted_and_an_update_keeps_its_checkpoint(client: &str) {
+    let Some(project) = installed(client, "hooks", &[]) else {
+        return;
+    };
+    let apply = |argument: &str| {
+        project.declare(&format!(
+            r#"provider "hooks" {{ quota = 5 }}
+            resource "hooks_key" "a" {{
+              name = "a"
+              {argument}
+              timeouts {{ create = "1h" }}
+            }}"#
+        ));
+        project.run(APPLY)
+    };
+    apply(r#"fault = "error""#).exits(1);
+    apply("")
+        .exits(0)
+        .prints(&["is tainted", "1 added, 0 changed, 1 destroyed"]);
+    project.run(SETTLED).exits(0);
+
+    apply(r#"fault = "panic""#).exits(1);
+    project
+        .run("state pull")
+        .exits(0)
+        .prints(&["issued and rotated", "3600"]);
 }
 
 fn an_interrupt_stops_a_create(client: &str) {

@@ -42,8 +42,7 @@ function describeFeatures({ relations, formerNames, confirmsCreate, userTimeouts
     ...(relations && { relations }),
     ...(formerNames && { former_names: formerNames }),
     ...(confirmsCreate && { confirms_create: true }),
-    // As a deletion setting, a new limit for `delete` counts without an update before the deletion.
-    ...(userTimeouts && { user_timeouts: true, deletion_settings: ["timeouts"] }),
+    ...(userTimeouts && { user_timeouts: true }),
   };
 }
 

@@ -27,14 +27,12 @@ function describeAttribute(attribute: Attribute, isSensitive: boolean): Entries 
   const { minimum, maximum, example } = attribute;
   const type = innermostType(attribute.type);
   const choices = type.kind === "string" ? type.choices : undefined;
-  const isInteger = type.kind === "bigint" || (type.kind === "number" && type.isInteger === true);
   return {
     ...(attribute.default !== undefined && !isSensitive && { default: stringifyJson(attribute.default) }),
     ...(attribute.replace === true && { forces_replacement: true }),
     ...(choices && { choices: choices.map((choice) => stringifyJson(choice)) }),
     ...(minimum !== undefined && { minimum: formatDecimal(minimum) }),
     ...(maximum !== undefined && { maximum: formatDecimal(maximum) }),
-    ...(isInteger && { integer: true }),
     ...(example !== undefined && { example: stringifyJson(example) }),
   };
 }

@@ -2,6 +2,7 @@
 //! data.
 
 mod card;
+mod key;
 mod user;
 
 use std::collections::BTreeSet;
@@ -119,6 +120,8 @@ impl List for Disk {
 pub fn provider() -> Provider<Account> {
     Provider::configured(env!("CARGO_PKG_VERSION"), Ok)
         .resource::<card::Card>()
+        .resource::<key::Key>()
+        .resource::<key::Job>()
         .list::<user::User>()
         .list::<Disk>()
 }
