@@ -18,10 +18,15 @@ const WITH_VALUE: &[&str] = &[
     "backend-config",
     "backup",
     "chdir",
+    "cloud-run",
+    "deprecation",
     "exclude",
+    "exclude-file",
     "filter",
+    "from-module",
     "fs-mirror",
     "generate-config-out",
+    "id",
     "junit-xml",
     "lock-timeout",
     "lockfile",
@@ -37,10 +42,20 @@ const WITH_VALUE: &[&str] = &[
     "state",
     "state-out",
     "target",
+    "target-file",
     "test-directory",
     "var",
     "var-file",
 ];
+
+/// Whether the value of an option may be the next argument. `show` gives two names another meaning.
+fn takes_value(command: &str, option: &str) -> bool {
+    match (command, option) {
+        ("show", "state") => false,
+        ("show", "plan") => true,
+        _ => WITH_VALUE.contains(&option),
+    }
+}
 
 #[derive(Default)]
 pub(super) struct TerraformOptions {
@@ -73,7 +88,7 @@ impl TerraformOptions {
             };
             let (name, value) = match option.split_once('=') {
                 Some((name, value)) => (name, value.to_owned()),
-                None if WITH_VALUE.contains(&option) => (
+                None if takes_value(&options.command, option) => (
                     option,
                     arguments
                         .next()
@@ -92,6 +107,11 @@ impl TerraformOptions {
         self.given
             .extract_if(.., |(name, _)| names.contains(&name.as_str()))
             .collect()
+    }
+
+    /// Adds an option as if it had been given last.
+    pub(super) fn add(&mut self, name: &str, value: &str) {
+        self.given.push((name.to_owned(), value.to_owned()));
     }
 
     /// Takes all occurrences of an option, and returns their values.
@@ -137,7 +157,7 @@ impl TerraformOptions {
         let mut names = Vec::new();
         for (name, value) in &self.given {
             names.retain(|earlier| earlier != name);
-            if WITH_VALUE.contains(&name.as_str()) || matches!(boolean(name, value), Ok(true)) {
+            if takes_value(&self.command, name) || matches!(boolean(name, value), Ok(true)) {
                 names.push(name.clone());
             }
         }

@@ -110,8 +110,11 @@ pub(super) fn instead_of_command(command: &[&str]) -> Message {
 /// Advice on what to use instead of an option that is not supported.
 pub(super) fn instead_of_option(name: &str) -> Message {
     match name {
-        "json" => "save a plan with plan -out=FILE, and read it with show -json FILE".into(),
-        "out" | "target" | "refresh-only" => message!(
+        "json" => message!(
+            "pravo prints no stream of JSON messages; for a plan, save it with plan -out=FILE, and \
+             read it with show -json FILE"
+        ),
+        "out" | "target" | "exclude" | "refresh-only" => message!(
             "-refresh-only covers all objects and cannot be saved; a plain plan refreshes too, and \
              takes -out and -target"
         ),
@@ -131,6 +134,12 @@ pub(super) fn instead_of_option(name: &str) -> Message {
             "pravo cannot enforce Terraform Policy, which came with Terraform 1.17; use Terraform \
              itself, or write the rules in CUE and name them in $settings.policies"
         ),
+        "config" => "use Terraform itself for this; -chdir=DIR selects a directory".into(),
+        "query" => "leave it out; pravo does not read .tfquery.hcl files".into(),
+        "cloud-run" => "leave it out to run the tests on this machine".into(),
+        "enable-pluggable-state-storage-experiment" | "create-default-workspace" => {
+            "it belongs to Terraform's experimental builds; use a backend block".into()
+        }
         "from-module" => "let Terraform itself write the files".into(),
         "plan" => "leave it out to evaluate against the state".into(),
         _ => message!(

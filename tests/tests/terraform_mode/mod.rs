@@ -2,6 +2,7 @@
 
 mod commands;
 mod fmt;
+mod opentofu_options;
 mod pipelines;
 mod providers;
 mod states;

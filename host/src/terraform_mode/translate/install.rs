@@ -14,7 +14,6 @@ use crate::terraform_mode::{options, refusal};
 impl Translator<'_> {
     /// Translates `init` into the options of `pravo init`, and what to do about the backend.
     pub(super) fn init(&mut self) -> Result<Init, Failure> {
-        self.take_variables()?;
         self.options.switch("get")?;
         let lock_modes = self.options.values("lockfile");
         let mut install = init::Init {
@@ -67,12 +66,16 @@ impl Translator<'_> {
     /// The hashes go into `pravo.lock`, for all providers.
     pub(super) fn providers_lock(&mut self) -> Result<Box<Command>, Failure> {
         self.options.switch("enable-plugin-cache")?;
+        let mut install = self.default_install()?;
+        if let Some(directory) = self.options.paths("test-directory")?.pop() {
+            install.test_directory = directory;
+        }
         self.options.operands.clear();
         Ok(Box::new(Command::Init(init::Init {
             purpose: InitPurpose::Locking,
             platforms: self.options.parsed("platform", str::parse::<Platform>)?,
             provider_dirs: self.options.paths("fs-mirror")?,
-            ..self.default_install()?
+            ..install
         })))
     }
 

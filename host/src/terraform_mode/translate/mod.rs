@@ -1,9 +1,11 @@
 //! Translates a command line of Terraform into a task with typed options.
 //!
-//! The translation has no side effects. It takes each option that it understands out of the
+//! The translation changes nothing, and reads only the files of `-target-file` and `-exclude-file`.
+//! It takes each option that it understands out of the
 //! command line, so whatever is left at the end is refused. An option that is taken and not used is
 //! accepted and ignored.
 
+mod address_files;
 mod install;
 mod planning;
 mod state;
@@ -90,7 +92,17 @@ fn take_global_options(
 ) -> Result<Global, Failure> {
     // pravo locks the state whenever it changes it, and only then.
     options.switch("lock")?;
-    options.switch("compact-warnings")?;
+
+    // These only shorten the list of warnings and errors, or concern HCP Terraform.
+    for name in [
+        "compact-warnings",
+        "consolidate-warnings",
+        "consolidate-errors",
+        "ignore-remote-version",
+    ] {
+        options.switch(name)?;
+    }
+    options.take(&["deprecation"]);
 
     let may_ask = options::variable_or(environment, "TF_INPUT", true)?;
     let log = environment.get(LOG_VARIABLE).map(|filter| {
@@ -105,6 +117,8 @@ fn take_global_options(
             .parsed("lock-timeout", humantime::parse_duration)?
             .pop(),
         log: log.transpose()?,
+        // Variables may choose modules, so every command that reads the code may need them.
+        variables: options.variables()?,
         ..Global::default()
     })
 }
@@ -146,10 +160,7 @@ impl Translator<'_> {
                 Task::WithState(self.planning(name)?)
             }
             ["import"] => Task::WithState(StateTask::Run(self.import()?)),
-            ["console"] => {
-                self.take_variables()?;
-                Task::WithState(StateTask::Console)
-            }
+            ["console"] => Task::WithState(StateTask::Console),
             ["output"] => self.output()?,
             ["show"] => self.show()?,
             ["state", name] => self.state(name)?,
@@ -158,11 +169,6 @@ impl Translator<'_> {
             ["workspace", name] => Task::Workspace(self.workspace(name)?),
             _ => return Err(unsupported(command)),
         })
-    }
-
-    fn take_variables(&mut self) -> Result<(), Failure> {
-        self.global.variables = self.options.variables()?;
-        Ok(())
     }
 
     /// Takes `-parallelism`. Its last occurrence counts.
@@ -181,7 +187,6 @@ impl Translator<'_> {
     }
 
     fn validate(&mut self) -> Result<Validate, Failure> {
-        self.take_variables()?;
         let directory = self.options.values("test-directory").pop();
         let directory = directory.as_deref().unwrap_or(DEFAULT_DIRECTORY).into();
         Ok(Validate {
@@ -191,7 +196,6 @@ impl Translator<'_> {
     }
 
     fn test(&mut self) -> Result<Test, Failure> {
-        self.take_variables()?;
         self.take_parallelism()?;
         let directory = self.options.values("test-directory").pop();
         Ok(Test {
@@ -266,6 +270,38 @@ mod tests {
         "-target=a..b",
         "a",
     ];
+
+    /// The options in the help of Terraform 1.15.5 and OpenTofu 1.11.5, by command.
+    const DOCUMENTED: &str = include_str!("../../../../tests/fixtures/terraform-options.txt");
+
+    #[test]
+    fn every_documented_option_is_accepted_or_refused_by_name_with_advice() {
+        let general_advice = wording::instead_of_option("").to_string();
+        for line in DOCUMENTED.lines().filter(|line| !line.starts_with('#')) {
+            let (command, options) = line.split_once(':').unwrap();
+            for option in options.split_whitespace() {
+                let is_refused = option.starts_with('!');
+                let option = option.trim_start_matches('!');
+                let mut words: Vec<&str> = command.split(' ').collect();
+                words.push(option);
+
+                let translated = request(words.iter().map(OsString::from), &Environment::default());
+                let Err(failure) = translated else {
+                    assert!(!is_refused, "{words:?}");
+                    continue;
+                };
+                let name = option.split('=').next().unwrap();
+                let said = format!("{failure:?}");
+                assert!(is_refused, "{words:?}: {said}");
+                assert!(
+                    said.contains(&format!("does not support {name} ")),
+                    "{said}"
+                );
+                let advice = wording::instead_of_option(&name[1..]).to_string();
+                assert_ne!(advice, general_advice, "{words:?}");
+            }
+        }
+    }
 
     #[test]
     fn both_command_lines_accept_the_same_combinations() {

@@ -23,8 +23,8 @@ impl Translator<'_> {
     /// `-refresh=false`, `-minimal-refresh` or `PRAVO_REFRESH_ALL` says otherwise. `-refresh=all`
     /// is not a boolean, so it has to be taken before `refresh` is read as a switch.
     pub(super) fn planning(&mut self, name: &str) -> Result<StateTask, Failure> {
-        self.take_variables()?;
         self.take_parallelism()?;
+        self.expand_address_files()?;
         self.is_concise = self.options.switch("concise")?;
         // pravo's advice names `-refresh=all`, which has to work wherever skipping is turned on.
         let insists_on_all = self.options.take_value("refresh", "all");
@@ -137,6 +137,7 @@ impl Translator<'_> {
             retry_all: self.options.switch("retry-all")?,
             adopt: self.options.switch("adopt")?,
             force_conflicts: self.options.switch("force-conflicts")?,
+            show_sensitive: self.options.switch("show-sensitive")?,
             ..Planning::default()
         })
     }
@@ -149,7 +150,6 @@ impl Translator<'_> {
     }
 
     pub(super) fn import(&mut self) -> Result<Box<Command>, Failure> {
-        self.take_variables()?;
         self.take_parallelism()?;
         let [address, id] = self.options.exact_operands(["<ADDR>", "<ID>"])?;
         Ok(Box::new(Command::Import(Import {

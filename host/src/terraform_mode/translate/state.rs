@@ -1,5 +1,7 @@
 //! Translates the commands that show or repair the state.
 
+use std::path::PathBuf;
+
 use super::{Translator, unsupported};
 use crate::cli::Command;
 use crate::commands::repository::RootSelection;
@@ -13,12 +15,6 @@ use crate::terraform_mode::task::{StateTask, Task};
 use crate::terraform_mode::views::{OutputFormat, View};
 
 impl Translator<'_> {
-    fn view(&mut self, view: View) -> Result<Task, Failure> {
-        // The variables may choose modules.
-        self.take_variables()?;
-        Ok(Task::WithState(StateTask::View(view)))
-    }
-
     pub(super) fn output(&mut self) -> Result<Task, Failure> {
         let name = self.options.operand();
         let format = match (self.options.switch("json")?, self.options.switch("raw")?) {
@@ -32,25 +28,48 @@ impl Translator<'_> {
                 ));
             }
         };
-        self.view(View::Outputs { name, format })
+        let show_sensitive = self.options.switch("show-sensitive")?;
+        Ok(print_view(View::Outputs {
+            name,
+            format,
+            show_sensitive,
+        }))
     }
 
     pub(super) fn show(&mut self) -> Result<Task, Failure> {
+        // JSON always has the sensitive values.
+        let show_sensitive = self.options.switch("show-sensitive")?;
         if self.options.switch("json")? {
-            let file = self.options.operand();
-            return self.view(file.map_or(View::State, |file| View::Plan(file.into())));
+            return Ok(print_view(
+                self.shown_plan()?.map_or(View::State, View::Plan),
+            ));
         }
 
         let detail = self.detail()?;
-        let file = self.options.plan_file()?;
+        let file = self.shown_plan()?;
         if detail.full && file.is_none() {
             return Err(missing_operands(&["<FILE>"]));
         }
         Ok(run_with_state(Command::Show(Show {
             file,
             detail,
+            show_sensitive,
             ..Show::default()
         })))
+    }
+
+    /// The saved plan that `show` is asked for, by an operand or by `-plan`. `None` for the state.
+    fn shown_plan(&mut self) -> Result<Option<PathBuf>, Failure> {
+        let shows_state = self.options.switch("state")?;
+        let by_option = self.options.paths("plan")?.pop();
+        match (shows_state, by_option, self.options.plan_file()?) {
+            (_, None, None) => Ok(None),
+            (false, Some(file), None) | (false, None, Some(file)) => Ok(Some(file)),
+            _ => Err(refusal(
+                "-state, -plan and the name of a file exclude each other",
+                "",
+            )),
+        }
     }
 
     /// Translates a subcommand of `state`.
@@ -58,13 +77,18 @@ impl Translator<'_> {
         match name {
             "list" => {
                 let addresses = std::mem::take(&mut self.options.operands);
-                self.view(View::Addresses(addresses))
+                let id = self.options.values("id").pop();
+                Ok(print_view(View::Addresses { addresses, id }))
             }
             "show" => {
                 let address = self.options.required("an address")?;
-                self.view(View::Object(address))
+                let show_sensitive = self.options.switch("show-sensitive")?;
+                Ok(print_view(View::Object {
+                    address,
+                    show_sensitive,
+                }))
             }
-            "pull" => self.view(View::StateFile),
+            "pull" => Ok(print_view(View::StateFile)),
             "mv" => self.move_records(),
             "rm" => self.remove_records(),
             "replace-provider" => self.replace_provider(),
@@ -98,7 +122,7 @@ impl Translator<'_> {
         if self.options.switch("dry-run")? {
             let first = self.options.required("an address")?;
             let others = std::mem::take(&mut self.options.operands);
-            return self.view(View::Removal([vec![first], others].concat()));
+            return Ok(print_view(View::Removal([vec![first], others].concat())));
         }
 
         let mut addresses = Vec::new();
@@ -166,4 +190,8 @@ impl Translator<'_> {
 
 fn run_with_state(command: impl Into<Command>) -> Task {
     Task::WithState(StateTask::Run(Box::new(command.into())))
+}
+
+fn print_view(view: View) -> Task {
+    Task::WithState(StateTask::View(view))
 }

@@ -8,32 +8,45 @@ use pravo_model::specification::Kind;
 use pravo_terraform::address::{InstancePath, ModulePath, Target};
 use pravo_workspace::{Loader, migration};
 
+use super::objects::ResourceTypes;
 use crate::exit::Failure;
 
 /// Lists the addresses in the state, one per line. If any are `wanted`, lists what each of those
-/// selects, and fails if one selects nothing.
-pub(super) fn list(loader: &Loader, wanted: &[String]) -> Result<String, Failure> {
+/// selects, and fails if one selects nothing. With an `id`, lists only the objects that have it.
+pub(super) fn list(
+    loader: &Loader,
+    wanted: &[String],
+    id: Option<&str>,
+) -> Result<String, Failure> {
     let listing = migration::project_state(loader)?.listing()?;
-    let mut paths: Vec<_> = listing.records.iter().map(|listed| &listed.path).collect();
-    paths.sort_by_cached_key(|path| order(path));
-    let line = |path: &&InstancePath| format!("{path}\n");
-    if wanted.is_empty() {
-        return Ok(paths.iter().map(line).collect());
-    }
-    let selected = |text: &String| {
-        let target = parse(text)?;
-        let lines: String = paths
-            .iter()
-            .filter(|path| selects(&target, path))
-            .map(line)
-            .collect();
-        if lines.is_empty() {
-            Err(not_found(text))
-        } else {
-            Ok(lines)
+    let mut records: Vec<_> = listing.records.iter().collect();
+    records.sort_by_cached_key(|listed| order(&listed.path));
+
+    if !wanted.is_empty() {
+        let all = std::mem::take(&mut records);
+        for text in wanted {
+            let target = parse(text)?;
+            let earlier = records.len();
+            records.extend(all.iter().filter(|listed| selects(&target, &listed.path)));
+            if records.len() == earlier {
+                return Err(not_found(text));
+            }
         }
-    };
-    wanted.iter().map(selected).collect()
+    }
+
+    let mut lines = String::new();
+    let types = id.map(|_| ResourceTypes::new(loader, &listing.tree));
+    for listed in records {
+        if let Some(types) = &types {
+            let objects = types.objects(listed)?;
+            let current = objects.iter().find(|object| object.deposed.is_none());
+            if current.and_then(|object| object.value.attribute("id").as_str()) != id {
+                continue;
+            }
+        }
+        lines.push_str(&format!("{}\n", listed.path));
+    }
+    Ok(lines)
 }
 
 /// The key that sorts addresses as Terraform does: outer modules come first, and data sources

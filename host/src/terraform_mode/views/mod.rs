@@ -40,13 +40,20 @@ pub(super) enum View {
     Outputs {
         name: Option<String>,
         format: OutputFormat,
+        show_sensitive: bool,
     },
     /// `state list`
-    Addresses(Vec<String>),
+    Addresses {
+        addresses: Vec<String>,
+        id: Option<String>,
+    },
     /// `state rm -dry-run`
     Removal(Vec<String>),
     /// `state show`
-    Object(String),
+    Object {
+        address: String,
+        show_sensitive: bool,
+    },
     /// `state pull`
     StateFile,
 }
@@ -64,24 +71,33 @@ pub(super) async fn print(startup: &Startup, view: View) -> Outcome {
     match view {
         View::Plan(file) => terminal.json(&plan::document(&loader, &file).await?),
         View::State => terminal.json(&state::current(&loader)?),
-        View::Outputs { name, format } => {
+        View::Outputs {
+            name,
+            format,
+            show_sensitive,
+        } => {
             let stored = migration::project_state(&loader)?.outputs()?;
             let text = match name {
                 Some(name) => outputs::one(&stored, &name, format)?,
-                None => outputs::all(&stored, format)?,
+                None => outputs::all(&stored, format, show_sensitive)?,
             };
             match format {
                 OutputFormat::Text => terminal.print(&text),
                 OutputFormat::Json | OutputFormat::Raw => terminal.print_exact(&text),
             }
         }
-        View::Addresses(wanted) => terminal.print(&addresses::list(&loader, &wanted)?),
+        View::Addresses { addresses, id } => {
+            terminal.print(&addresses::list(&loader, &addresses, id.as_deref())?)
+        }
         View::Removal(wanted) => {
-            for address in addresses::list(&loader, &wanted)?.lines() {
+            for address in addresses::list(&loader, &wanted, None)?.lines() {
                 terminal.line(format!("Would remove {address}"));
             }
         }
-        View::Object(address) => terminal.print(&object_text::show(&loader, &address)?),
+        View::Object {
+            address,
+            show_sensitive,
+        } => terminal.print(&object_text::show(&loader, &address, show_sensitive)?),
         View::StateFile => {
             if migration::project_state(&loader)?.exists()? {
                 let export = migration::export_tfstate(&loader, &[]).await?;

@@ -18,7 +18,11 @@ use crate::render::text::{plain_line, quote};
 const INDENT: &str = "    ";
 
 /// Formats the current object at an address as `terraform state show` does.
-pub(super) fn show(loader: &Loader, address: &str) -> Result<String, Failure> {
+pub(super) fn show(
+    loader: &Loader,
+    address: &str,
+    show_sensitive: bool,
+) -> Result<String, Failure> {
     let path: InstancePath = parse(address)?;
     let listing = migration::project_state(loader)?.listing()?;
     let Some(listed) = listing.records.iter().find(|listed| listed.path == path) else {
@@ -32,6 +36,7 @@ pub(super) fn show(loader: &Loader, address: &str) -> Result<String, Failure> {
         value: &object.value,
         ty: &object.ty.value_type,
         marks: &object.marks,
+        show_sensitive,
     };
     let status = match listed.record.head.status {
         Status::Ready => "",
@@ -57,11 +62,12 @@ struct ObjectPart<'a> {
     value: &'a Value,
     ty: &'a Type,
     marks: &'a Marks,
+    show_sensitive: bool,
 }
 
 impl<'a> ObjectPart<'a> {
     fn is_sensitive(self) -> bool {
-        is_sensitive(self.value, self.ty, self.marks)
+        !self.show_sensitive && is_sensitive(self.value, self.ty, self.marks)
     }
 
     fn members(self) -> impl Iterator<Item = (&'a Name, Self)> {
@@ -69,7 +75,15 @@ impl<'a> ObjectPart<'a> {
         entries.map(move |(name, value)| {
             let ty = member_type(self.ty, name);
             let marks = self.marks.member(name);
-            (name, Self { value, ty, marks })
+            (
+                name,
+                Self {
+                    value,
+                    ty,
+                    marks,
+                    ..self
+                },
+            )
         })
     }
 
@@ -79,6 +93,7 @@ impl<'a> ObjectPart<'a> {
             value,
             ty: element_type(self.ty, index),
             marks: self.marks.element(index, value),
+            ..self
         })
     }
 

@@ -15,10 +15,15 @@ use crate::exit::Failure;
 use crate::render::hcl;
 use crate::render::text::plain_json;
 
-/// Formats all outputs. Sensitive values are hidden in text, but not in JSON.
-pub(super) fn all(outputs: &StoredOutputs, format: OutputFormat) -> Result<String, Failure> {
+/// Formats all outputs. Sensitive values are hidden in text unless `show_sensitive` is set, and
+/// are never hidden in JSON.
+pub(super) fn all(
+    outputs: &StoredOutputs,
+    format: OutputFormat,
+    show_sensitive: bool,
+) -> Result<String, Failure> {
     let line = |(name, output): (_, &StoredOutput)| {
-        if output.sensitive {
+        if output.sensitive && !show_sensitive {
             format!("{name} = <sensitive>\n")
         } else {
             format!("{name} = {}\n", text(&output.value, &output.ty))
