@@ -214,6 +214,16 @@ impl<C: 'static> Provider<C> {
         self
     }
 
+    /// Keeps the choices and ranges of the types registered so far out of the schema. The bundled
+    /// providers use this, because they have to reject a value with the same error as Terraform's
+    /// provider of the same name, and CUE would reject it first.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_allowed_values(mut self) -> Self {
+        self.server.schema.remove_allowed_values();
+        self
+    }
+
     /// Takes note of the `needs` in `export_provider!`. pravo itself rejects invalid ones.
     #[doc(hidden)]
     #[must_use]

@@ -11,7 +11,9 @@ mod url;
 
 /// The provider.
 pub fn provider() -> pravo_sdk::Provider {
-    pravo_sdk::Provider::new(env!("CARGO_PKG_VERSION")).data_source::<data::Http>()
+    pravo_sdk::Provider::new(env!("CARGO_PKG_VERSION"))
+        .data_source::<data::Http>()
+        .without_allowed_values()
 }
 
 pravo_sdk::export_provider! {

@@ -37,6 +37,7 @@ pub fn provider() -> pravo_sdk::Provider {
         .resource::<uuid::Uuid7>()
         .ephemeral::<bytes::EphemeralBytes>()
         .ephemeral::<password_ephemeral::EphemeralPassword>()
+        .without_allowed_values()
 }
 
 pravo_sdk::export_provider! {

@@ -21,6 +21,7 @@ pub fn provider() -> pravo_sdk::Provider {
         .function(functions::duration_parse::definition())
         .function(functions::rfc3339_parse::definition())
         .function(functions::unix_timestamp_parse::definition())
+        .without_allowed_values()
 }
 
 pravo_sdk::export_provider! {

@@ -32,6 +32,7 @@ pub fn provider() -> pravo_sdk::Provider<Settings> {
         .data_source::<certificate::Certificates>()
         .ephemeral::<private_key::KeyPair>()
         .ephemeral::<public_key::PublicKey>()
+        .without_allowed_values()
 }
 
 pravo_sdk::export_provider! {

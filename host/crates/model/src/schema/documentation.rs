@@ -134,6 +134,18 @@ impl ProviderSchema {
         );
     }
 
+    /// Removes the choices and ranges of all attributes.
+    pub fn remove_allowed_values(&mut self) {
+        for features in self.features.values_mut() {
+            features.attributes.retain(|_, docs| {
+                docs.choices.clear();
+                docs.minimum = None;
+                docs.maximum = None;
+                *docs != AttributeDocs::default()
+            });
+        }
+    }
+
     /// The form of the string that imports an object of a resource type, such as `{index}/{name}`.
     pub fn import_id(&self, type_name: &str) -> Option<&str> {
         let key = Documented::Type(Kind::Resource, type_name).key();
