@@ -8,7 +8,7 @@ use crate::{Context, get, put, remove};
 #[derive(Resource)]
 #[pravo(name = "search_token")]
 pub struct Token {
-    /// Makes the provider forget to set the ID.
+    /// Makes the provider return an empty ID.
     #[pravo(optional)]
     careless: Option<bool>,
     #[pravo(computed, identity)]
@@ -25,6 +25,13 @@ impl Resource for Token {
         planned.value = "issued-once".into();
         if planned.careless.is_none() {
             planned.id = "token".into();
+        }
+        Ok(planned)
+    }
+
+    fn update(_: Self, mut planned: Self, _: &Context<'_>) -> Result<Self> {
+        if planned.careless.is_some() {
+            planned.id.clear();
         }
         Ok(planned)
     }
