@@ -58,8 +58,10 @@ fn private_data_passes_through_every_step() {
 
 #[test]
 fn listed_objects_are_recognised_and_imported() {
-    let ann = r#"ann: $hooks.#Resource.hooks_user & {name: "ann"}"#;
-    let sandbox = Sandbox::initialised(&(root("", "size: 1") + ann));
+    // An object that is only read is not managed.
+    let users = r#"ann: $hooks.#Resource.hooks_user & {name: "ann"}
+        reader: $hooks.#Data.hooks_user & {name: "bea"}"#;
+    let sandbox = Sandbox::initialised(&(root("", "size: 1") + users));
     sandbox.pravo(APPLY).exits(0);
     let query = |options: &[&str]| {
         Ran::from(

@@ -123,6 +123,7 @@ pub fn provider() -> Provider<Account> {
         .resource::<key::Key>()
         .resource::<key::Job>()
         .list::<user::User>()
+        .data_source_of::<user::User>()
         .list::<Disk>()
 }
 

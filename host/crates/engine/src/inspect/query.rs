@@ -282,7 +282,9 @@ fn managed_objects(
     let records = request.state.load_all()?.into_iter();
     Ok(records
         .filter(|record| {
-            record.type_name == request.type_name
+            // A data source may have the name of the type, but does not manage its object.
+            record.head.kind == Kind::Resource
+                && record.type_name == request.type_name
                 && record.binding.package == instance.binding.package
         })
         .filter_map(entry)
