@@ -221,11 +221,13 @@ fn the_published_client_in_the_reference_works() {
         rest.split_once("```").unwrap().0
     };
 
+    // The tests share a target directory, in which two crates of one name would have one component.
     let source = provider_project();
     let manifest = source.read("crates/Cargo.toml").unwrap();
+    let renamed = manifest.replace(r#"name = "crates""#, r#"name = "client""#);
     source.write(
         "crates/Cargo.toml",
-        manifest.replace(DEPENDENCIES, block("toml")),
+        renamed.replace(DEPENDENCIES, block("toml")),
     );
     let export = r#"
         fn provider() -> pravo_sdk::Provider { pravo_sdk::Provider::new("0.1.0").ephemeral::<Token>() }
