@@ -1,6 +1,9 @@
 //! Converts attribute values to and from the plain JSON that web services use.
 
+mod collections;
 mod documents;
+
+use std::panic::Location;
 
 use pravo_model::codec::MAX_DEPTH;
 use pravo_model::json::plain;
@@ -28,10 +31,12 @@ pub trait Json: Sized {
     /// Fails if any part of the value is unknown, or is an integer that would have to be rounded.
     fn to_json(&self) -> Result<serde_json::Value, Mismatch>;
 
-    /// Reads JSON. A struct ignores members that it has no field for.
+    /// Reads JSON. A struct ignores members that it has no field for. A collection that is missing
+    /// or null is empty, because many services leave out empty ones.
     ///
     /// # Errors
     /// Fails if the JSON does not match the type or is nested too deeply.
+    #[track_caller]
     fn from_json(json: &serde_json::Value) -> Result<Self, Mismatch>;
 }
 
@@ -41,24 +46,31 @@ impl<T: AttributeValue> Json for T {
     }
 
     fn from_json(json: &serde_json::Value) -> Result<Self, Mismatch> {
-        let decoded = decode(json, 0).map_err(about_the_json)?;
-        T::from_value(&documents::quote::<T>(decoded)).map_err(about_the_json)
+        let caller = Location::caller();
+        let explained = |mismatch| about_the_json(mismatch, caller);
+
+        let decoded = documents::quote::<T>(decode(json, 0).map_err(explained)?);
+        // Filling in collections needs the type's fields, so it is tried only where it can help.
+        T::from_value(&decoded)
+            .or_else(|_| T::from_value(&collections::fill_missing::<T>(&decoded)))
+            .map_err(explained)
     }
 }
 
 /// Moves the path of an error into its text. The path leads through the JSON, so pravo would point
 /// at the wrong attribute, and blame the user for what the service has sent.
-fn about_the_json(mismatch: Mismatch) -> Mismatch {
+fn about_the_json(mismatch: Mismatch, caller: &Location<'_>) -> Mismatch {
     let Mismatch { path, problem, .. } = mismatch;
-    if path.steps().is_empty() {
-        Mismatch::wrong(format!(
-            "the provider cannot use the JSON that it has read: {problem}"
-        ))
+    let part = if path.steps().is_empty() {
+        String::new()
     } else {
-        Mismatch::wrong(format!(
-            "the provider cannot use {path} in the JSON that it has read: {problem}"
-        ))
-    }
+        format!("{path} in ")
+    };
+    Mismatch::wrong(format!(
+        "the provider cannot use {part}the JSON that it has read at {}:{}: {problem}",
+        caller.file(),
+        caller.line()
+    ))
 }
 
 fn encode_number(number: &Number) -> Result<serde_json::Number, Mismatch> {

@@ -1,5 +1,6 @@
 //! The defaults, allowed values and replacement rules that the schema documents.
 
+use pravo_model::Value;
 use pravo_model::json::{self, plain};
 use pravo_model::schema::{AttributeDocs, BlockDocs};
 
@@ -25,12 +26,26 @@ fn collect(fields: &[Field], prefix: &str, docs: &mut BlockDocs) {
             choices: allowed.choices.iter().map(plain::to_text).collect(),
             minimum: allowed.minimum.as_ref().map(ToString::to_string),
             maximum: allowed.maximum.as_ref().map(ToString::to_string),
-            example: field.example.as_ref().map(plain::to_text),
+            example: example(field).as_ref().map(plain::to_text),
         };
         if documented != AttributeDocs::default() {
             docs.insert(path, documented);
         }
     }
+}
+
+/// The author's example. A required string that has to be parsed gets a valid one anyway, because
+/// the host could not make one up.
+fn example(field: &Field) -> Option<Value> {
+    if field.example.is_some() || !field.attribute.required {
+        return field.example.clone();
+    }
+    let placeholder = field.placeholder()?;
+    Some(if field.is_json_text() {
+        "{}".into()
+    } else {
+        placeholder
+    })
 }
 
 /// A field's default as JSON. The default of a sensitive attribute is not shown.

@@ -1,5 +1,6 @@
 //! JSON text ignores formatting, and is a document in a service's JSON.
 
+use pravo_sdk::schema::{Documented, Kind};
 use pravo_sdk::testing::Lab;
 use pravo_sdk::{Context, Enum, Json, JsonText, Nested, Provider, Resource, Result};
 use serde_json::json;
@@ -79,8 +80,43 @@ fn a_nested_text_is_converted_as_a_document() {
 fn unexpected_json_is_not_blamed_on_an_attribute() {
     let mismatch = Vec::<Grant>::from_json(&json!([{"access": "owner"}])).unwrap_err();
     assert!(mismatch.path.steps().is_empty());
-    assert_eq!(
-        mismatch.problem,
-        r#"the provider cannot use [0].access in the JSON that it has read: the value must be one of ["read"], got: "owner""#
+    let (place, reason) = mismatch.problem.split_once(": ").unwrap();
+    assert!(
+        place.starts_with("the provider cannot use [0].access in the JSON"),
+        "{place}"
     );
+    assert!(place.contains(file!()), "{place}");
+    assert_eq!(reason, r#"the value must be one of ["read"], got: "owner""#);
+}
+
+#[derive(Nested, Debug)]
+struct Group {
+    #[pravo(required)]
+    name: String,
+    #[pravo(optional)]
+    members: Vec<String>,
+    #[pravo(optional)]
+    roles: Option<Vec<String>>,
+}
+
+#[test]
+fn a_missing_collection_is_empty_but_a_missing_string_is_an_error() {
+    assert!(Vec::<String>::from_json(&json!(null)).unwrap().is_empty());
+    let groups = Vec::<Group>::from_json(&json!([{"name": "a"}])).unwrap();
+    assert_eq!(
+        groups.to_json().unwrap(),
+        json!([{"name": "a", "members": []}])
+    );
+
+    assert!(String::from_json(&json!(null)).is_err());
+    assert!(Group::from_json(&json!({"members": []})).is_err());
+}
+
+#[test]
+fn the_documented_example_is_json() {
+    let server = Provider::new("1.0.0").resource::<Dashboard>().serve();
+    let docs = server
+        .schema()
+        .docs(Documented::Type(Kind::Resource, "dashboard"));
+    assert_eq!(docs.unwrap()["model"].example.as_deref(), Some(r#""{}""#));
 }

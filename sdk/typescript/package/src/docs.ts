@@ -24,7 +24,10 @@ function attributeDocs(attributes: Attributes, prefix: string, isWithinSensitive
 }
 
 function describeAttribute(attribute: Attribute, isSensitive: boolean): Entries {
-  const { minimum, maximum, example } = attribute;
+  const { minimum, maximum } = attribute;
+  // The string that the host would make up is not JSON.
+  const needsJsonExample = attribute.mode === "required" && attribute.type.kind === "string" && attribute.type.isJsonText === true;
+  const example = attribute.example ?? (needsJsonExample ? "{}" : undefined);
   const type = innermostType(attribute.type);
   const choices = type.kind === "string" ? type.choices : undefined;
   return {

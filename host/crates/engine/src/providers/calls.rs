@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use pravo_diag::{Diagnostic, Subcommand, codes, message};
+use pravo_diag::{Diagnostic, Flag, Subcommand, codes, message};
 use pravo_model::front_end::Remedy;
 use pravo_model::provider::{
     self, ApplyRequest, Called, InputFiles, MoveRequest, ObservedPlan, PlanRequest, Provider,
@@ -287,12 +287,14 @@ impl ProviderCalls<'_> {
                 object.schema_version
             );
             self.diagnostics
-                .push(
-                    Diagnostic::error(codes::PROVIDER_OLDER, text).with_help(message!(
-                        "update $version to the newer provider and run {}",
-                        Subcommand::Init
-                    )),
-                );
+                .push(Diagnostic::error(codes::PROVIDER_OLDER, text).with_help(
+                message!(
+                    "if a colleague has upgraded the provider, pull their pravo.lock and run {}; \
+                         otherwise, allow the newer version in the code and run {}",
+                    Subcommand::Init,
+                    Subcommand::Init.with_flag(Flag::Upgrade)
+                ),
+            ));
             return Err(Failed);
         }
 

@@ -12,7 +12,7 @@ use super::command::ScenarioCommand;
 use super::deletions::Deletions;
 use super::lost_values::ConfiguredAttributes;
 use super::recordings::ScenarioRecordings;
-use super::script::{Scenario, Script, ScriptStep};
+use super::script::{IMPORTS, Scenario, Script, ScriptStep};
 use super::working_copy::{COMPONENT, WorkingCopy};
 use super::{CODE, Release, ScenarioError, ScenarioMode, ScenarioSuite};
 use crate::clean_up;
@@ -328,7 +328,15 @@ impl<'a> ScenarioRun<'a> {
 
         let summary = format!("{} fails at pravo {command}", self.name(recorded_in));
         let mut diagnostic = Diagnostic::error(CODE, summary);
-        if !self.is_recording() && cause.mismatches.is_empty() {
+        let is_import = recorded_in
+            .parent()
+            .is_some_and(|parent| parent.ends_with(IMPORTS));
+        if is_import && cause.plan.is_some() {
+            diagnostic = diagnostic.with_help(
+                "the imported object differs from its code; have read return each attribute as \
+                 it is configured, or put one that the service does not return in ignore_changes",
+            );
+        } else if !self.is_recording() && cause.mismatches.is_empty() && cause.plan.is_none() {
             diagnostic = diagnostic.with_help(message!(
                 "if the requests are new or have changed on purpose, run {}{}",
                 Subcommand::ProviderTest.with_flag(Flag::Record),

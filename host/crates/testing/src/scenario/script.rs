@@ -17,7 +17,7 @@ use crate::suite::{SelectedCueTest, cue_tests};
 const UPDATES: &str = "updates";
 
 /// The directory with a directory for each address that is imported.
-const IMPORTS: &str = "imports";
+pub(super) const IMPORTS: &str = "imports";
 
 pub(super) struct Scenario {
     /// The scenario's directory in the project.
