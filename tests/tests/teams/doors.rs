@@ -344,6 +344,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("src/commands/state/import_tfstate.rs", 1),
             ("src/commands/state/prune.rs", 1),
             ("src/terraform_mode/fmt/mod.rs", 1),
+            ("src/terraform_mode/translate/address_files.rs", 1),
         ],
     ),
     (
