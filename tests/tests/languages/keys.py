@@ -1,7 +1,10 @@
-"""The service of the provider of keys. It prints its port, and runs until its standard input is closed.
+"""The service of the provider of keys.
 
-Every secret contains "Issued", and every PIN starts with 9876. A create is refused if the name is "taken", and succeeds with the
-status 500 if it is "unlucky". A key whose note is "stuck" cannot be deleted.
+It prints its port, and runs until its standard input is closed.
+
+Every secret contains "Issued", and every PIN starts with 9876. A create is refused if the name is
+"taken", and succeeds with the status 500 if it is "unlucky". A key whose note is "stuck" cannot be
+deleted.
 """
 
 import json
