@@ -369,6 +369,30 @@ mod tests {
     use crate::contract::testing::{block, nested, object, optional, schema};
 
     #[test]
+    fn an_unknown_value_keeps_the_prior_one_unless_it_is_in_a_list() {
+        let with = |secret: Value, listed: Value| {
+            Value::object([
+                ("secret", secret.clone()),
+                ("nested", Value::object([("secret", secret)])),
+                ("list", Value::List(vec![listed])),
+            ])
+        };
+        let prior = with("issued".into(), "another's".into());
+        let unknown = with(Value::Unknown, Value::Unknown);
+        assert_eq!(
+            known_part_or_prior(&unknown, &prior),
+            with("issued".into(), Value::Null)
+        );
+
+        let cleared = with(Value::Null, "new".into());
+        assert_eq!(known_part_or_prior(&cleared, &prior), cleared);
+        assert_eq!(
+            known_part_or_prior(&unknown, &Value::Null),
+            known_part(&unknown)
+        );
+    }
+
+    #[test]
     fn a_completed_object_has_every_attribute_and_block() {
         let inner = schema([("a", optional(Type::String))]);
         let mut outer = schema([
