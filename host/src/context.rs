@@ -35,9 +35,9 @@ pub(crate) struct Startup {
 pub(crate) struct CommandContext {
     pub(crate) terminal: Arc<Terminal>,
     pub(crate) interrupt: Interrupt,
-    /// The loader for the root and its stage, without any tags.
+    /// The loader for the root and its stage, without any tags. It has Terraform's variables,
+    /// because they may choose the backend or decrypt the state.
     pub(crate) base: Loader,
-    variables: Vec<VariableOption>,
     /// Whether `base` already has its share of the command line, as one of several roots.
     has_parameters: bool,
 }
@@ -68,6 +68,7 @@ impl Startup {
         .in_place_of_opentofu(self.is_opentofu)
         .with_logins(self.logins.clone())
         .with_stage_option(self.stage.clone())
+        .with_variables(self.variables.clone())
         .with_terraform_addresses(self.terminal.wording.addresses)
         .with_chdir(|directory| std::env::set_current_dir(directory));
         if let Some(timeout) = self.lock_timeout {
@@ -77,7 +78,6 @@ impl Startup {
             terminal: self.terminal.clone(),
             interrupt: self.interrupt.clone(),
             base,
-            variables: self.variables.clone(),
             has_parameters: false,
         })
     }
@@ -94,7 +94,6 @@ impl CommandContext {
             terminal,
             interrupt: self.interrupt.clone(),
             base: loader,
-            variables: Vec::new(),
             has_parameters: true,
         }
     }
@@ -105,14 +104,16 @@ impl CommandContext {
             return self.base.clone();
         }
         let mut parameters = evaluation.parameters();
-        parameters.variables.clone_from(&self.variables);
+        parameters
+            .variables
+            .clone_from(&self.base.parameters().variables);
         parameters.stage.clone_from(&self.base.parameters().stage);
         self.base.clone().with_parameters(parameters)
     }
 
     /// Whether the command line sets any variable.
     pub(crate) fn has_variables(&self, evaluation: &Evaluation) -> bool {
-        !self.variables.is_empty()
+        !self.base.parameters().variables.is_empty()
             || !evaluation.tags.is_empty()
             || !evaluation.tag_files.is_empty()
     }

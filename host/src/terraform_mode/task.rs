@@ -107,6 +107,15 @@ impl StateTask {
         }
     }
 
+    /// Whether the variables come from a saved plan.
+    fn reads_saved_plan(&self) -> bool {
+        match self.command() {
+            Some(Command::Apply(apply)) => apply.file.is_some(),
+            Some(Command::Show(_)) => true,
+            _ => matches!(self, Self::View(View::Plan(_))),
+        }
+    }
+
     /// Performs the task, after checking that the state is current.
     ///
     /// Tools take an empty or outdated answer at face value, so even a command that only reads
@@ -116,7 +125,11 @@ impl StateTask {
         if matches!(self.command(), Some(Command::Plan(_))) {
             migration::check_tfstate_for_plan(&context.base)?;
         } else {
-            let status = migration::tfstate_status(&context.base)?;
+            let mut loader = context.base.clone();
+            if self.reads_saved_plan() {
+                loader = loader.ignoring_backend_variables();
+            }
+            let status = migration::tfstate_status(&loader)?;
             // In a synced state, `state rm` resolves a conflict. Taking the lock finds any other
             // problem.
             let is_repair = status.is_synced && matches!(self.command(), Some(Command::State(_)));

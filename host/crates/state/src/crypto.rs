@@ -12,7 +12,7 @@ use pravo_model::state::{StateError, StateErrorKind};
 use zeroize::Zeroizing;
 
 pub(crate) use keyring::Keyring;
-pub use keys::Keys;
+pub use keys::{Keys, Passphrases};
 pub use plan_key::PlanKey;
 
 use crate::error::state_error;

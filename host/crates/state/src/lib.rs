@@ -31,6 +31,8 @@
 //! | Which proxies, authorities and redirects apply? | `login` and `verifier` in `pravo-net` |
 //! | What happens while the store is unavailable? | `log::writing` |
 //! | How are states and plan files encrypted or sealed? | `crypto`, `log::rekey` |
+//! | How does a state follow the passphrases of OpenTofu's `encryption` block? | `state::passphrases` |
+//! | How does a saved plan take a checkout's state to another machine? | `state::portable` |
 //! | What happens to results that the store did not accept? | `log::unrecorded`, `state::recover` |
 //! | How does a writer notice that its state went back in time? | `log::session`, `watched` |
 //! | What can be read from a damaged log? | `log::rescue` |
@@ -105,15 +107,18 @@ mod view;
 mod watched;
 mod writer;
 
-pub use crypto::{Keys, PlanKey};
+pub use crypto::{Keys, Passphrases, PlanKey};
 pub use history::{RecordHistory, Secret, SecretAttributes, take_attribute};
 pub(crate) use holder::Holder;
 pub use log::Gap;
 pub(crate) use log::lease::LockStatus;
 pub use memory::MemoryStore;
 pub use operator::{Notice, Operator, Warning};
-pub use remote::{Logins, TerraformBackend, TerraformLock, postgres_files};
-pub use state::{Backup, BackupOptions, KeptFiles, Pending, Prune, Pruned, State, Trace, Upstream};
+pub use remote::{LockHolder, Logins, TerraformBackend, TerraformLock, postgres_files};
+pub use state::{
+    Backup, BackupOptions, KeptFiles, Pending, Prune, Pruned, State, TerraformAccess, Trace,
+    Upstream,
+};
 
 /// Returns a state without records, for commands that do not access a store.
 ///

@@ -176,6 +176,29 @@ impl Log {
             .take_if(|replica| replica.is_empty());
     }
 
+    /// The fingerprint key that the log gets if this process creates it.
+    pub(crate) fn new_key(&self) -> [u8; 32] {
+        self.new_key.get()
+    }
+
+    pub(crate) fn lacks_conditional_writes(&self) -> bool {
+        self.client.lacks_conditions()
+    }
+
+    /// Whether the log, as it was last read, is encrypted with the keys for new data and no others,
+    /// or is plain if there are none.
+    pub(crate) fn has_current_keys(&self) -> Result<bool, StateError> {
+        let known = locked(&self.known);
+        let Some(replica) = &known.replica else {
+            return Ok(true);
+        };
+        let keys = &self.context.keys;
+        match &replica.manifest.keyring {
+            None => Ok(keys.is_empty()),
+            Some(keyring) => Ok(replica.seals.earlier.is_empty() && keys.is_current(keyring)?),
+        }
+    }
+
     /// The ID of the log when it was last read, if the log exists in the store.
     pub(crate) fn id(&self) -> Option<String> {
         locked(&self.known)

@@ -8,6 +8,7 @@ mod client;
 mod file;
 mod google;
 mod http;
+mod http_backend;
 mod logins;
 mod permissions;
 mod postgres;
@@ -24,7 +25,7 @@ use pravo_net::login::{LoginFailure, causes, names, process, root_cause, variabl
 
 pub(crate) use aws::s3;
 pub(crate) use azure::azure;
-pub use backend::{TerraformBackend, TerraformLock};
+pub use backend::{LockHolder, TerraformBackend, TerraformLock};
 pub(crate) use client::{Patience, PutOutcome, StoreClient};
 pub(crate) use file::FileObjects;
 pub(crate) use google::gcs;
@@ -113,6 +114,9 @@ pub(crate) enum StoreFault {
     Full(String),
     #[error("{0}")]
     Refused(String),
+    /// The store does not know a header of the request, which for a write is its condition.
+    #[error("the backend lacks a feature that pravo needs, probably conditional writes ({0})")]
+    Unimplemented(String),
     /// An upload has no checksum, or one that the store does not accept.
     #[error("{0}")]
     Checksum(String),

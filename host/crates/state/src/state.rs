@@ -5,6 +5,8 @@ mod arrival;
 mod backup;
 mod exclusive;
 mod frozen;
+mod passphrases;
+mod portable;
 mod prune;
 mod recover;
 mod relocate;
@@ -16,7 +18,7 @@ mod upstream;
 
 use std::fmt;
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use pravo_diag::Message;
@@ -33,7 +35,7 @@ pub(crate) use self::relocate::earlier_logs;
 pub use self::traces::Trace;
 use self::upstream::Follower;
 pub use self::upstream::{Pending, Upstream};
-use crate::crypto::Keys;
+use crate::crypto::{Keys, Passphrases};
 use crate::error::state_error;
 use crate::log::lease::LeaseStore;
 use crate::log::{Locking, Log, LogSession, StateContext};
@@ -41,14 +43,14 @@ use crate::remote::{
     self, Logins, RemoteStore, StoreClient, StoreFault, TerraformBackend, UnusableStore,
 };
 use crate::view::View;
-use crate::{Holder, LockStatus, MemoryStore, Operator, RedbStore, lock, memory, view};
+use crate::{Holder, LockStatus, MemoryStore, Operator, RedbStore, lock, memory, open, view};
 
 /// The state that `$settings.state` selects.
 pub struct State {
     name: String,
     /// The server or account of a remote state, unless it is the default one.
     server: Option<String>,
-    backend: Backend,
+    backend: ReplaceableBackend,
     context: StateContext,
     follower: Option<Follower>,
 }
@@ -58,6 +60,55 @@ enum Backend {
     Tables(Arc<RedbStore>),
     Log(Arc<Log>),
     Memory(MemoryStore),
+}
+
+/// A backend, and the one that has taken its place during this run, if any. Clones see the same
+/// replacement.
+#[derive(Clone)]
+struct ReplaceableBackend {
+    original: Backend,
+    replacement: Arc<OnceLock<Self>>,
+}
+
+impl ReplaceableBackend {
+    fn current(&self) -> &Self {
+        self.replacement.get().map_or(self, Self::current)
+    }
+}
+
+impl From<Backend> for ReplaceableBackend {
+    fn from(original: Backend) -> Self {
+        Self {
+            original,
+            replacement: Arc::default(),
+        }
+    }
+}
+
+impl Backend {
+    /// The backend for a state file, which is a log if it is encrypted.
+    fn in_file(file: RedbStore, context: &StateContext) -> Result<Self, StateError> {
+        // A file that follows OpenTofu's passphrases is read as it is until the next lock.
+        let is_plain = if context.keys.follows_opentofu() && file.target.exists() {
+            open::is_plain(&file.target).unwrap_or(false)
+        } else {
+            context.keys.is_empty()
+        };
+        Ok(if is_plain {
+            Self::Tables(Arc::new(file))
+        } else {
+            Self::Log(Log::in_file(&file.target, context.clone())?)
+        })
+    }
+}
+
+/// What opens a state, besides its settings.
+#[derive(Clone, Copy, Default)]
+pub struct TerraformAccess<'a> {
+    /// Its server and its login are used, and the settings only name the state within it.
+    pub backend: Option<&'a TerraformBackend>,
+    /// They encrypt the state, unless its settings list keys.
+    pub passphrases: Option<&'a Passphrases>,
 }
 
 /// Where a state and its lock are stored.
@@ -89,7 +140,7 @@ impl State {
     ) -> Result<Self, StateError> {
         Self::with_backend(
             settings,
-            None,
+            TerraformAccess::default(),
             &Logins::default(),
             root,
             operator,
@@ -97,20 +148,24 @@ impl State {
         )
     }
 
-    /// Like [`State::new`]. With a `backend`, its server and its login are used, and the
-    /// settings only name the state within it.
+    /// Like [`State::new`]. This is for a Terraform project, whose code can supply the login and
+    /// the encryption.
     ///
     /// # Errors
     /// As for [`State::new`].
     pub fn with_backend(
         settings: &StateSettings,
-        backend: Option<&TerraformBackend>,
+        access: TerraformAccess<'_>,
         logins: &Logins,
         root: &Path,
         operator: Arc<dyn Operator>,
         environment: &Environment,
     ) -> Result<Self, StateError> {
-        let keys = Arc::new(Keys::new(&settings.keys, root, environment));
+        let backend = access.backend;
+        let keys = Arc::new(match access.passphrases {
+            Some(passphrases) if settings.keys.is_empty() => Keys::of_opentofu(passphrases),
+            _ => Keys::new(&settings.keys, root, environment),
+        });
         let context = StateContext {
             root: root.to_owned(),
             environment: environment.clone(),
@@ -193,7 +248,7 @@ impl State {
         Self {
             name: memory::NAME.to_owned(),
             server: None,
-            backend: Backend::Memory(store),
+            backend: Backend::Memory(store).into(),
             context,
             follower: None,
         }
@@ -207,7 +262,7 @@ impl State {
         Ok(Self {
             name: client.state.to_string(),
             server: None,
-            backend: Backend::Log(Log::remote(client, lease, context.clone())?),
+            backend: Backend::Log(Log::remote(client, lease, context.clone())?).into(),
             context,
             follower: None,
         })
@@ -215,11 +270,7 @@ impl State {
 
     fn in_file(file: RedbStore, context: StateContext) -> Result<Self, StateError> {
         let name = file.target.display().to_string();
-        let backend = if context.keys.is_empty() {
-            Backend::Tables(Arc::new(file))
-        } else {
-            Backend::Log(Log::in_file(&file.target, context.clone())?)
-        };
+        let backend = Backend::in_file(file, &context)?.into();
         Ok(Self {
             name,
             server: None,
@@ -275,8 +326,40 @@ impl State {
         }
     }
 
+    fn backend(&self) -> &Backend {
+        &self.backend.current().original
+    }
+
+    /// Reads and writes the file at `path` for the rest of this run, in place of the store that the
+    /// settings name. The state keeps its name and its place.
+    ///
+    /// # Errors
+    /// Fails if the system has no source of randomness, or symbolic links form a loop.
+    pub fn continue_in_file(&self, path: &Path) -> Result<(), StateError> {
+        let file = RedbStore::new(path, &self.context.environment)?;
+        // A saved plan may depend on the key that an empty state was going to get.
+        if let Backend::Log(log) = self.backend() {
+            file.new_key.choose(log.new_key());
+        }
+        let key = file.new_key.get();
+        let backend = Backend::in_file(file, &self.context)?;
+        if let Backend::Log(log) = &backend {
+            log.choose_key(key);
+        }
+        self.backend
+            .current()
+            .replacement
+            .get_or_init(|| backend.into());
+        Ok(())
+    }
+
+    /// Whether an attempt to lock the state has shown that its store has no conditional writes.
+    pub fn lacks_conditional_writes(&self) -> bool {
+        matches!(self.backend(), Backend::Log(log) if log.lacks_conditional_writes())
+    }
+
     fn storage(&self) -> Storage<'_> {
-        match &self.backend {
+        match self.backend() {
             Backend::Tables(file) => Storage::File(&file.target),
             Backend::Memory(_) => Storage::File(Path::new(memory::NAME)),
             Backend::Log(log) => match &log.locking {
@@ -290,7 +373,7 @@ impl State {
     /// state's keys, and the other root's own runs report its problems.
     #[must_use]
     pub fn without_warnings(self) -> Self {
-        if let Backend::Log(log) = &self.backend {
+        if let Backend::Log(log) = self.backend() {
             log.silence();
         }
         self
@@ -298,7 +381,7 @@ impl State {
 
     /// The ID of the state's log, once the log has been read.
     fn log_id(&self) -> Option<String> {
-        if let Backend::Log(log) = &self.backend {
+        if let Backend::Log(log) = self.backend() {
             log.id()
         } else {
             None
@@ -325,7 +408,7 @@ impl State {
             return Err(frozen.refusal(self));
         }
         self.remove_earlier_caches(&view)?;
-        if let Backend::Log(log) = &self.backend {
+        if let Backend::Log(log) = self.backend() {
             log.warn_of_unfinished_work()?;
         }
         Ok(view)
@@ -333,7 +416,7 @@ impl State {
 
     /// Returns a view even if the state is frozen.
     fn view_even_if_frozen(&self) -> Result<View, StateError> {
-        match &self.backend {
+        match self.backend() {
             Backend::Tables(file) => view::open(&file.target, file.new_key.get()),
             Backend::Log(log) => log.view(),
             Backend::Memory(store) => store.view(),
@@ -343,6 +426,7 @@ impl State {
     /// Takes the lock even if the state is frozen.
     fn lock_even_if_frozen(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
         self.allow_writing()?;
+        self.follow_passphrases()?;
         self.retry_while_locked(|| self.try_lock(command))
     }
 
@@ -352,14 +436,14 @@ impl State {
     /// # Errors
     /// As the operator decides.
     pub fn allow_writing(&self) -> Result<(), StateError> {
-        if self.keys().is_empty() && !matches!(self.backend, Backend::Memory(_)) {
+        if self.keys().is_empty() && !matches!(self.backend(), Backend::Memory(_)) {
             self.context.operator.allow_plain_text(self)?;
         }
         Ok(())
     }
 
     fn try_lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
-        Ok(self.announcing(match &self.backend {
+        Ok(self.announcing(match self.backend() {
             Backend::Tables(file) => file.lock_in(Some(self.context.clone()), command)?,
             Backend::Memory(store) => store.lock(command, &self.context.environment)?,
             Backend::Log(log) => Box::new(LogSession::lock(log, command)?),
@@ -398,7 +482,7 @@ impl StateStore for State {
 
         let lock = self.lock_even_if_frozen(command)?;
         let view = self.usable_view()?;
-        match &self.backend {
+        match self.backend() {
             Backend::Tables(file) => self.recover_into(file, &view)?,
             Backend::Log(log) => log.require_only_listed_keys()?,
             Backend::Memory(_) => {}

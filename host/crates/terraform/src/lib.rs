@@ -9,6 +9,7 @@
 //! | What does a directory of `.tf` files declare? | `config` |
 //! | How are the modules that it calls found, and which providers do they need? | `tree` |
 //! | Where do the values of a project's variables come from? | `variables` |
+//! | How does OpenTofu encrypt the project's state? | `encryption` |
 //! | Which address does `module.web["eu"].aws_subnet.a[0]` get? | `address` |
 //! | Where may a record have been before, according to `moved`? | `moves` |
 //! | Which objects are forgotten, or must not be created or destroyed? | `rules` |
@@ -34,6 +35,7 @@ mod certificates;
 pub mod config;
 pub mod dialect;
 pub mod dynamic;
+pub mod encryption;
 pub mod files;
 pub mod generate;
 pub mod inventory;

@@ -10,7 +10,7 @@ use crate::config::{AddressPart, Moved, Provisioner, Removed, Resource};
 use crate::mount::Setup;
 use crate::moves::{InstanceSelection, Instances, Moves, select_all, selection};
 use crate::peer::Program;
-use crate::tree::Tree;
+use crate::tree::{EarlyProtection, Tree};
 
 /// The rules of a whole tree. They also cover the addresses that `moved` blocks and the mount's own
 /// move lead away from.
@@ -47,7 +47,7 @@ pub(crate) fn rules(setup: &Setup, moves: &Moves) -> Result<Vec<BlockRule>, Diag
         let resources = tree.module.resources.iter().map(|(name, resource)| {
             (
                 vec![AddressPart::Resource(name.clone())],
-                of_resource(resource),
+                of_resource(tree, resource),
             )
         });
         let removals = tree.module.removals.iter().map(|removed| {
@@ -110,11 +110,11 @@ fn leaving(project: &Tree) -> impl Iterator<Item = (Address, &Moved)> {
     })
 }
 
-fn of_resource(resource: &Resource) -> Vec<Effect> {
-    let protection = resource
-        .lifecycle
-        .prevent_destroy
-        .then(|| protection(resource.span));
+fn of_resource(tree: &Tree, resource: &Resource) -> Vec<Effect> {
+    let is_unknown = tree.protections.get(&resource.name) == Some(&EarlyProtection::Unknown);
+    let protection = tree
+        .protects(resource)
+        .then(|| protection(resource.span, is_unknown));
     protection
         .into_iter()
         .chain(resource.provisioners.iter().filter_map(refusal))
@@ -138,12 +138,18 @@ fn of_removed(removed: &Removed, setup: &Setup) -> Vec<Effect> {
     }
 }
 
-fn protection(span: Span) -> Effect {
-    let error = Diagnostic::error(
+/// `is_unknown` says that the value of `prevent_destroy` could not be computed.
+fn protection(span: Span, is_unknown: bool) -> Effect {
+    let mut error = Diagnostic::error(
         "plan.prevent_destroy",
         "would be destroyed, but its block has `prevent_destroy`",
     )
     .at(span, "");
+    if is_unknown {
+        error = error.with_detail(
+            "Its value is not known to be true or false before the plan, so it counts as true.",
+        );
+    }
     Effect::RefuseDestroy(error.with_help(message!(
         "remove `prevent_destroy` to allow that, or leave the object out of the plan with {}",
         Flag::Exclude

@@ -12,6 +12,7 @@
 //! | tell which version of a state this is, and who has written it | [`TfstateVersion`], [`marker`] | `format` |
 //! | translate addresses | [`Spelling`], [`address`] | `format` |
 //! | show Terraform's addresses in the output of a run | [`TerraformAddresses`] | `display` |
+//! | encrypt and decrypt a state as OpenTofu does | [`StateCipher`] | `cipher` |
 //! | find and fetch a state | [`Backend`], [`TfstateSource`] | `backend` |
 //! | lock and replace a state | [`target`] | `backend` |
 //! | record that pravo has taken a state over | [`OwnerFile`] | `backend` |
@@ -24,6 +25,7 @@
 #![deny(clippy::print_stdout, clippy::print_stderr, clippy::exit)]
 
 mod backend;
+mod cipher;
 mod display;
 mod format;
 
@@ -31,6 +33,7 @@ pub use self::backend::owner::OwnerFile;
 pub use self::backend::{
     Backend, BackendKind, Fetched, STATE_FILE, TfstateSource, check_lock, target,
 };
+pub use self::cipher::StateCipher;
 pub use self::display::TerraformAddresses;
 pub use self::format::instance::data_types;
 pub use self::format::origin::TfstateVersion;

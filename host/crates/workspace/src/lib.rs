@@ -77,7 +77,6 @@ pub use self::{
     commands::variables::missing_variables,
     commands::{addresses, modules, move_states, preview, scratch, stages},
     loader::DEFAULT_STATE,
-    loader::encryption::allow_plain_text,
     loader::gitignore::keep_out_of_git,
     parameters::Parameters,
     parameters::stages::StageOption,

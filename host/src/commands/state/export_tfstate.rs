@@ -6,7 +6,7 @@ use clap::{Args, ValueHint};
 use pravo_diag::{Diagnostic, Message, SourceMap, message};
 use pravo_tfstate::{MAX_BYTES, Tfstate};
 use pravo_workspace::migration::{self, Export};
-use pravo_workspace::{Error, Loader, allow_plain_text, keep_out_of_git};
+use pravo_workspace::{Error, Loader, keep_out_of_git};
 
 use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
@@ -35,9 +35,6 @@ pub(super) async fn run(
         exclude,
     }: &Arguments,
 ) -> Outcome {
-    if file.as_os_str() != "-" {
-        allow_plain_text(loader, None).map_err(Error::from)?;
-    }
     let export = migration::export_tfstate(loader, &addresses_of(exclude)).await?;
     let Export {
         text,

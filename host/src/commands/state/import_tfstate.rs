@@ -68,11 +68,14 @@ pub(super) async fn run(
 
     let given = file
         .as_deref()
-        .map(|file| parse(&file.display().to_string(), &read(context, file)?))
+        .map(|file| {
+            let text = read(context, file)?;
+            Ok::<_, Failure>((parse(&file.display().to_string(), &text)?, text))
+        })
         .transpose()?;
     let workspace = loader.open()?;
-    let (tfstate, fetched) = match given {
-        Some(tfstate) => (tfstate, None),
+    let (tfstate, text, fetched) = match given {
+        Some((tfstate, text)) => (tfstate, text, None),
         None => {
             let fetched = migration::fetch_tfstate(&workspace, backend_config)?;
             let Fetched { place, text, .. } = &fetched;
@@ -84,11 +87,11 @@ pub(super) async fn run(
             context
                 .terminal
                 .note(format!("Importing the Terraform state {place}{serial}."));
-            (tfstate, Some(fetched))
+            (tfstate, text.clone(), Some(fetched))
         }
     };
 
-    let imported = migration::import_tfstate(&workspace, &tfstate, fetched.as_ref()).await?;
+    let imported = migration::import_tfstate(&workspace, &tfstate, &text, fetched.as_ref()).await?;
     report(context, &imported);
     if imported.diagnostics.iter().any(Diagnostic::is_error) {
         return Ok(Done::Failed);

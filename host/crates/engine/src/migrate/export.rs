@@ -4,11 +4,9 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use pravo_model::specification::Body;
-use pravo_model::state::{Annotation, Record, StateError, StateView};
+use pravo_model::state::{Record, StateView};
 use pravo_model::{Address, Path};
 
-use super::ForeignRecord;
-use super::baseline::Baseline;
 use super::placement::Placement;
 use crate::bodies::ignore_changes::ignored_differences;
 use crate::engine::Engine;
@@ -47,20 +45,6 @@ impl Exported {
             record: record.into(),
         }
     }
-}
-
-/// The annotation from which a later import tells what the other program has changed in a state
-/// that pravo wrote. Each record comes with the form that it has there.
-pub fn baseline<'a>(
-    state: &dyn StateView,
-    written: impl IntoIterator<Item = (&'a ForeignRecord, Record)>,
-) -> Result<Annotation, StateError> {
-    let mut baseline = Baseline::empty(state)?;
-    for (foreign, record) in written {
-        let record = records::decode_record(record)?;
-        baseline.add(foreign, Some(&record.instance), &record, &record.address);
-    }
-    Ok(baseline.annotation())
 }
 
 impl Engine<'_> {

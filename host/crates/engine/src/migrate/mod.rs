@@ -8,12 +8,12 @@
 //! If the specification is the other program's own, the next plan has to be the same in both. Then
 //! every object is recorded at its own address, even if it is about to be moved or deleted.
 
-mod baseline;
-mod catch_up;
 mod convert;
+mod earlier_baseline;
 mod edges;
 mod existing;
 mod export;
+mod later_import;
 mod mirror;
 mod object_key;
 mod placement;
@@ -26,12 +26,13 @@ use futures::StreamExt as _;
 use pravo_diag::{Diagnostic, Message, SourceMap, message};
 use pravo_model::Address;
 use pravo_model::specification::Kind;
-use pravo_model::state::{Annotation, Change, Deposed, Object, StateView};
+use pravo_model::state::{self, Annotation, Change, Deposed, Object, StateView};
 
-use self::baseline::Baseline;
+pub use self::earlier_baseline::{EarlierBaseline, EarlierEntry};
 use self::edges::ForeignEdges;
 use self::existing::ExistingObjects;
-pub use self::export::{Exported, baseline};
+pub use self::export::Exported;
+pub use self::later_import::{ChangesSince, Conversions};
 pub use self::mirror::Mirror;
 use self::placement::{Placement, RecordPlace};
 use crate::engine::Engine;
@@ -111,8 +112,9 @@ pub struct Migration {
     pub undeclared: Vec<String>,
     /// The records that are removed, because the other program no longer has their objects.
     pub forgotten: Vec<Address>,
-    /// What [`Engine::catch_up`] needs to know about this import.
-    pub baseline: Option<Annotation>,
+    /// For a project, each resource as it was converted, by the first of its places. A later import
+    /// compares both states with these records, whether they are new or were present already.
+    pub converted: Vec<(Address, state::Record)>,
     /// Where the providers point, to be written with the changes.
     pub locations: Option<Annotation>,
     /// Warnings from providers.
@@ -153,18 +155,16 @@ impl Engine<'_> {
             .buffered(PARALLELISM)
             .zip(futures::stream::iter(foreign));
 
-        let mut baseline = Baseline::empty(state)?;
         while let Some((converted, one)) = conversions.next().await {
             let fate = match converted {
                 Ok((place, mut record, warnings)) => {
                     let fate = existing.fate(&placement, one, place, &record);
-                    if one.kind == Kind::Resource {
-                        let address = match &fate {
-                            Some(Fate::Present(address)) => address,
-                            _ => place.address,
-                        };
-                        let provider = providers.and_then(|all| all.get(&one.name));
-                        baseline.add(one, provider.map(|one| &one.instance), &record, address);
+                    if one.kind == Kind::Resource && providers.is_some() {
+                        let mut converted = state::Record::from(record.clone());
+                        if let Some(Fate::Present(address)) = &fate {
+                            converted.address = address.clone();
+                        }
+                        migration.converted.push((place.address.clone(), converted));
                     }
                     fate.unwrap_or_else(|| {
                         edges.add(one, &mut record.head.dependencies);
@@ -185,7 +185,6 @@ impl Engine<'_> {
             migration.changes.extend(placement.changed_instances(&pool));
             migration.locations = placement.locations(&pool, state)?;
         }
-        migration.baseline = providers.map(|_| baseline.annotation());
         Ok(migration)
     }
 }

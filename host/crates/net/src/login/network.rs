@@ -46,6 +46,14 @@ impl Network {
         }
     }
 
+    /// Like [`Self::new`], for a service that has no variables for the options.
+    pub fn without_options(environment: &Environment) -> Self {
+        Self {
+            environment: environment.clone(),
+            ..Self::new("", &Environment::default())
+        }
+    }
+
     pub(super) fn client_builder(&self) -> Result<ClientBuilder, Box<dyn Error>> {
         // Compression would hide the size of an object.
         let builder = reqwest::Client::builder().no_gzip().user_agent(

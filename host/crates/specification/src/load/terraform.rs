@@ -40,6 +40,36 @@ impl Reader {
         })
     }
 
+    /// Like [`Self::backend`], but fails if a setting has no value, for example for lack of a
+    /// variable.
+    pub fn complete_backend(
+        mut self,
+    ) -> Result<Option<pravo_terraform::config::Backend>, crate::Rejected> {
+        let diagnostics = match self.tree_reader(&mut Vec::new()).backend() {
+            Ok(Some(backend)) if !backend.unresolved.is_empty() => {
+                backend.unresolved.into_values().collect()
+            }
+            Ok(backend) => return Ok(backend),
+            Err(diagnostics) => diagnostics,
+        };
+        Err(crate::Rejected {
+            diagnostics,
+            sources: self.sources,
+        })
+    }
+
+    /// See [`TreeReader::encryption`].
+    pub fn encryption(
+        mut self,
+        variable: Option<&str>,
+    ) -> Result<pravo_terraform::encryption::Encryption, crate::Rejected> {
+        let encryption = self.tree_reader(&mut Vec::new()).encryption(variable);
+        encryption.map_err(|diagnostics| crate::Rejected {
+            diagnostics,
+            sources: self.sources,
+        })
+    }
+
     /// See [`TreeReader::may_select_workspace`].
     pub fn may_select_workspace(&mut self) -> bool {
         self.tree_reader(&mut Vec::new()).may_select_workspace()

@@ -23,18 +23,32 @@ const MIN_SECRET: usize = 16;
 
 type Secret = Zeroizing<Vec<u8>>;
 
+/// The passphrases of the methods with which OpenTofu encrypts a state or a plan.
+#[derive(Clone, Default)]
+pub struct Passphrases {
+    /// The passphrase for new data. `None` if that is to be stored in plain text.
+    pub current: Option<String>,
+    /// They only decrypt.
+    pub fallbacks: Vec<String>,
+}
+
 /// The keys that are configured in the settings. Each one is fetched on first use and cached. A key
 /// command is run again before new data is encrypted with its output.
 pub struct Keys {
     root: PathBuf,
     environment: Environment,
     sources: Vec<(KeySource, OnceLock<Result<Secret, String>>)>,
+    /// How many of the sources, from the first, encrypt new data. The others only decrypt.
+    encrypting: usize,
+    /// Whether the secrets are [`Passphrases`], whose sources have no meaning.
+    follows_opentofu: bool,
     /// The secrets that have been stretched for a keyring, with the index of their source.
     stretched: Mutex<Vec<(Keyring, usize, Seal)>>,
 }
 
 impl Keys {
     pub(crate) fn new(sources: &[KeySource], root: &Path, environment: &Environment) -> Self {
+        let encrypting = sources.len();
         let sources = sources
             .iter()
             .map(|source| (source.clone(), OnceLock::new()))
@@ -43,13 +57,53 @@ impl Keys {
             root: root.to_owned(),
             environment: environment.clone(),
             sources,
+            encrypting,
+            follows_opentofu: false,
             stretched: Mutex::default(),
         }
     }
 
-    /// Returns `true` if no keys are configured, which means no encryption.
+    /// The keys that follow OpenTofu's `encryption` block.
+    pub fn of_opentofu(passphrases: &Passphrases) -> Self {
+        let known = |passphrase: &String| {
+            let secret = Zeroizing::new(passphrase.clone().into_bytes());
+            (
+                KeySource::Passphrase(String::new()),
+                OnceLock::from(Ok(secret)),
+            )
+        };
+        let all = passphrases.current.iter().chain(&passphrases.fallbacks);
+        Self {
+            root: PathBuf::new(),
+            environment: Environment::default(),
+            sources: all.map(known).collect(),
+            encrypting: usize::from(passphrases.current.is_some()),
+            follows_opentofu: true,
+            stretched: Mutex::default(),
+        }
+    }
+
+    /// Returns `true` if no key encrypts new data, which means no encryption.
     pub fn is_empty(&self) -> bool {
-        self.sources.is_empty()
+        self.encrypting == 0
+    }
+
+    pub(crate) fn follows_opentofu(&self) -> bool {
+        self.follows_opentofu
+    }
+
+    /// Whether one of the keys for new data opens `keyring`.
+    pub(crate) fn is_current(&self, keyring: &Keyring) -> Result<bool, StateError> {
+        for (index, (_, secret)) in self.secrets().take(self.encrypting).enumerate() {
+            if let Ok(secret) = secret
+                && keyring
+                    .open(&self.stretch(keyring, index, secret)?)?
+                    .is_some()
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Each source with its secret, or with the reason why it is unavailable.
@@ -122,7 +176,7 @@ impl Keys {
         let help = "To encrypt a state, every key in its encryption.keys must be available. After \
                     that, one is enough.";
         let mut secrets = Vec::new();
-        for (source, secret) in self.secrets() {
+        for (source, secret) in self.secrets().take(self.encrypting) {
             let secret =
                 secret.map_err(|why| state_error(StateErrorKind::System, why.to_owned(), help))?;
             secrets.push(self.check_repeatable(source, secret)?);
@@ -155,7 +209,7 @@ impl Keys {
 
     /// Opens a keyring with the first key that works. `what` names its owner in messages.
     pub(crate) fn unlock(&self, keyring: &Keyring, what: &str) -> Result<Seals, StateError> {
-        if self.is_empty() {
+        if self.sources.is_empty() {
             return Err(no_keys(what));
         }
 
@@ -174,6 +228,13 @@ impl Keys {
             }
         }
 
+        if self.follows_opentofu {
+            return Err(state_error(
+                StateErrorKind::System,
+                format!("{what} cannot be decrypted with a passphrase of the `encryption` block"),
+                "Check the passphrase. If it has changed, add the earlier one as a `fallback`.",
+            ));
+        }
         let help = message!(
             "Provide a key that it was encrypted with. To add a new key, run {} with both the \
              old and the new key.",
@@ -199,6 +260,7 @@ impl Keys {
     pub fn encrypt(&self, plain: Vec<u8>) -> Result<Vec<u8>, StateError> {
         let secrets: Vec<&[u8]> = self
             .secrets()
+            .take(self.encrypting)
             .filter_map(|(source, secret)| Some(self.check_repeatable(source, secret.ok()?)))
             .collect::<Result<_, _>>()?;
         if secrets.is_empty() {

@@ -18,6 +18,15 @@ impl PlanKey {
         Self(Seal::Encryption(Zeroizing::new(key)))
     }
 
+    /// Derives the key from a secret that every reader of a Terraform state knows, for a state
+    /// whose own key differs between checkouts.
+    pub fn of_shared_secret(secret: &str) -> Self {
+        Self::of_state(&blake3::derive_key(
+            "pravo secret of a local history",
+            secret.as_bytes(),
+        ))
+    }
+
     /// Encrypts a plan, so that it opens only together with the `public` part that reviewers see.
     ///
     /// # Errors

@@ -134,7 +134,9 @@ impl LeaseStore {
             }
         };
         if is_first {
-            version = self.probe_true_condition(&bytes, version)?;
+            version = self
+                .probe_true_condition(&bytes, version)
+                .inspect_err(|_| self.remove_if_useless())?;
         }
 
         let lease = Lease::start(HeldLease {
@@ -144,10 +146,24 @@ impl LeaseStore {
             until: Mutex::new(Some(sent + self.term)),
         })?;
         if self.probed.get().is_none() {
-            self.probe_false_conditions(&bytes)?;
+            if let Err(error) = self.probe_false_conditions(&bytes) {
+                drop(lease);
+                if is_first {
+                    self.remove_if_useless();
+                }
+                return Err(error);
+            }
             self.probed.get_or_init(|| ());
         }
         Ok((lease, before.map(|status| status.holder)))
+    }
+
+    /// Deletes the lease that this run has just created, if the store has no conditional writes.
+    /// Such a store may not let the lease be released either.
+    fn remove_if_useless(&self) {
+        if self.client.lacks_conditions() {
+            let _ = self.client.delete(LEASE.to_owned());
+        }
     }
 
     /// Checks that the store accepts a correct `If-Match`, by replacing the lease that was just
@@ -165,8 +181,7 @@ impl LeaseStore {
             // Only the response was lost.
             Some(found) if found.version != version => Ok(found.version),
             _ => {
-                // Such a store would not let the lease be released either.
-                let _ = self.client.delete(LEASE.to_owned());
+                self.client.note_lack_of_conditions();
                 let message = format!(
                     "the backend of the state {} rejects conditions: it refused a write that \
                      If-Match allows",
@@ -192,6 +207,7 @@ impl LeaseStore {
                 .accepts(LEASE, own.to_vec(), expected)?
                 .is_some()
             {
+                self.client.note_lack_of_conditions();
                 let message = format!(
                     "the backend of the state {} ignores conditions: it accepted a write that \
                      {condition} forbids",

@@ -139,13 +139,15 @@ impl Manifest {
     }
 
     /// Returns the seals for the log's objects. If keys are configured, an unencrypted log is
-    /// rejected, because anyone with access to the store could have put it there.
+    /// rejected, because anyone with access to the store could have put it there. OpenTofu's
+    /// passphrases are an exception, because that program can turn its encryption on without pravo.
     pub(super) fn seals(&self, log: &Log) -> Result<Seals, StateError> {
         let keys = &log.context.keys;
         match &self.keyring {
             Some(keyring) => keys.unlock(keyring, &format!("the state {}", log.client.state)),
             None if keys.is_empty() || log.accepts_plain => Ok(Seal::Checksum.into()),
             None if self.version.is_none() => Ok(Seal::new_key()?.into()),
+            None if keys.follows_opentofu() => Ok(Seal::Checksum.into()),
             None => Err(not_encrypted(&log.client.state)),
         }
     }

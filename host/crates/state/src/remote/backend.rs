@@ -8,18 +8,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use object_store::list::PaginatedListStore;
 use object_store::path::Path;
 use object_store::{GetResult, ObjectStore, ObjectStoreExt as _};
 use pravo_files::Environment;
 use pravo_model::state::StateError;
 use serde_json::{Map, Value as Json};
 
-pub use self::lock::TerraformLock;
-pub(super) use self::lock::{BackendUpdater, LockClaim};
+pub(super) use self::lock::{BackendUpdater, LockClaim, lock_id, with_lock_id};
+pub use self::lock::{LockHolder, TerraformLock};
 pub(super) use self::settings::BackendSettings;
+use super::bucket::names_after;
 use super::{
-    Logins, MAX_OBJECT, RemoteStore, StoreClient, StoreFault, aws, azure, google, postgres,
-    too_large,
+    Logins, MAX_OBJECT, RemoteStore, StoreClient, StoreFault, aws, azure, google, http_backend,
+    postgres, too_large,
 };
 use crate::error::printable;
 
@@ -54,10 +56,7 @@ pub(crate) trait BackendReader: Send + Sync {
     fn advice(&self) -> &'static str {
         CHECK_SETTINGS
     }
-    /// `None` unless the backend's lock has been tested against Terraform's.
-    fn updater(&self) -> Option<&dyn BackendUpdater> {
-        None
-    }
+    fn updater(&self) -> &dyn BackendUpdater;
 }
 
 /// Lets backends share their clients if they differ only in which state they select.
@@ -130,9 +129,10 @@ impl TerraformBackend {
                 workspace,
                 environment,
             )?),
+            "http" => Arc::new(http_backend::open(&mut settings, workspace, environment)?),
             _ => {
                 return Err(
-                    "pravo reads only the backends local, s3, gcs, azurerm and pg".to_owned(),
+                    "pravo reads only the backends local, s3, gcs, azurerm, http and pg".to_owned(),
                 );
             }
         };
@@ -265,6 +265,35 @@ pub(super) fn object_path(key: &str) -> Result<Path, String> {
 
 pub(super) fn owner_path(key: &str) -> Result<Path, String> {
     object_path(&format!("{key}{}", TerraformBackend::OWNER_SUFFIX))
+}
+
+/// The key of a copy, which is that of `base` with a suffix.
+pub(super) fn copy_path(base: &str, suffix: &str) -> Result<Path, StoreFault> {
+    object_path(&format!("{base}{suffix}")).map_err(StoreFault::Refused)
+}
+
+/// The copies of `base` whose suffixes begin with `start`, each as its suffix and its text.
+pub(super) async fn copies(
+    bucket: &(impl ObjectStore + PaginatedListStore),
+    base: &str,
+    start: &str,
+) -> Result<Vec<(String, String)>, StoreFault> {
+    let mut copies = Vec::new();
+    for rest in names_after(bucket, copy_path(base, start)?.as_ref()).await? {
+        let suffix = format!("{start}{rest}");
+        if let Some(bytes) = download(bucket, &copy_path(base, &suffix)?).await? {
+            copies.push((suffix, String::from_utf8_lossy(&bytes).into_owned()));
+        }
+    }
+    Ok(copies)
+}
+
+/// Deletes an object if it exists.
+pub(super) async fn delete(bucket: &dyn ObjectStore, key: &Path) -> Result<(), StoreFault> {
+    match bucket.delete(key).await {
+        Err(object_store::Error::NotFound { .. }) => Ok(()),
+        deleted => Ok(deleted?),
+    }
 }
 
 pub(super) async fn upload(
@@ -503,7 +532,7 @@ mod tests {
             (
                 "consul",
                 json!({}),
-                "pravo reads only the backends local, s3, gcs, azurerm and pg",
+                "pravo reads only the backends local, s3, gcs, azurerm, http and pg",
             ),
         ] {
             assert_eq!(place(kind, &settings, "default", &[]), expected);

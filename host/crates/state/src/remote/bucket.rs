@@ -119,6 +119,15 @@ impl From<Error> for StoreFault {
     }
 }
 
+impl From<HttpError> for StoreFault {
+    fn from(error: HttpError) -> Self {
+        Self::from(Error::Generic {
+            store: "HTTP",
+            source: error.into(),
+        })
+    }
+}
+
 #[async_trait]
 impl ObjectStorage for BucketPrefix {
     async fn get(&self, name: &str) -> Result<Option<StoredObject>, StoreFault> {

@@ -53,6 +53,8 @@ pub(crate) struct StoreClient<Store: ?Sized = dyn ObjectStorage> {
     has_backend_login: bool,
     timeout: Duration,
     has_answered: Arc<AtomicBool>,
+    /// Set once the store has refused, ignored or misjudged the condition of a write.
+    lacks_conditions: Arc<AtomicBool>,
     patience: Arc<Mutex<Option<Arc<dyn Patience>>>>,
     operator: Option<Arc<dyn Operator>>,
 }
@@ -66,6 +68,7 @@ impl<Store: ?Sized> Clone for StoreClient<Store> {
             has_backend_login: self.has_backend_login,
             timeout: self.timeout,
             has_answered: self.has_answered.clone(),
+            lacks_conditions: self.lacks_conditions.clone(),
             patience: self.patience.clone(),
             operator: self.operator.clone(),
         }
@@ -87,6 +90,14 @@ impl StoreClient {
 
     pub(crate) fn timeout(&self) -> Duration {
         self.timeout
+    }
+
+    pub(crate) fn lacks_conditions(&self) -> bool {
+        self.lacks_conditions.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn note_lack_of_conditions(&self) {
+        self.lacks_conditions.store(true, Ordering::Relaxed);
     }
 
     /// Applies to all clones of this client.
@@ -152,7 +163,7 @@ impl StoreClient {
         if bytes.len() > MAX_OBJECT {
             return Err(too_large(name));
         }
-        if let Some(version) = self.objects.put(name, bytes, expected).await? {
+        if let Some(version) = self.put_on_condition(name, bytes, expected).await? {
             return Ok(PutOutcome::Written(version));
         }
         match self.objects.get(name).await? {
@@ -167,6 +178,19 @@ impl StoreClient {
         }
     }
 
+    async fn put_on_condition(
+        &self,
+        name: &str,
+        bytes: &[u8],
+        expected: Option<&Version>,
+    ) -> Result<Option<Version>, StoreFault> {
+        let written = self.objects.put(name, bytes, expected).await;
+        if matches!(written, Err(StoreFault::Unimplemented(_))) {
+            self.note_lack_of_conditions();
+        }
+        written
+    }
+
     /// Returns the new version if the store accepts a write. Unlike [`Self::put`], this does not
     /// ask why it was rejected.
     pub(crate) fn accepts(
@@ -178,7 +202,7 @@ impl StoreClient {
         self.run_blocking("write", |client| async move {
             client
                 .retry("put", name, || {
-                    client.objects.put(name, &bytes, expected.as_ref())
+                    client.put_on_condition(name, &bytes, expected.as_ref())
                 })
                 .await
         })
@@ -234,6 +258,7 @@ impl<Store: ?Sized> StoreClient<Store> {
             has_backend_login: false,
             timeout,
             has_answered: Arc::default(),
+            lacks_conditions: Arc::default(),
             operator: None,
             patience: Arc::default(),
         }
@@ -390,6 +415,10 @@ impl<Store: ?Sized> StoreClient<Store> {
         let help = match &fault {
             StoreFault::Described(error) => return error.clone(),
             StoreFault::Explained { help, .. } | StoreFault::Forbidden { help, .. } => help,
+            StoreFault::Unimplemented(_) => {
+                "pravo's own state needs a store with conditional writes. A Terraform state that \
+                 is synced does not."
+            }
             StoreFault::Misconfigured { .. } | StoreFault::Refused(_) if self.has_backend_login => {
                 "Correct the settings in the backend block or in -backend-config, and run init \
                  again. The bucket or the database must exist."

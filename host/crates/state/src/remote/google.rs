@@ -1,12 +1,10 @@
 //! Google Cloud Storage.
 
 pub(super) mod backend;
+mod json_api;
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
-use http::{HeaderValue, Method};
-use object_store::client::{HttpClient, HttpError, HttpRequest, HttpResponse, HttpService};
 use object_store::gcp::{GoogleCloudStorage, GoogleCloudStorageBuilder, GoogleConfigKey};
 use pravo_files::Environment;
 use pravo_model::settings::Bucket;
@@ -40,18 +38,25 @@ fn open(
 ) -> Result<Arc<dyn ObjectStorage>, String> {
     Ok(Arc::new(BucketPrefix::new(
         bucket,
-        store(&bucket.name, url, source, &[], None, environment)?,
+        store(
+            &bucket.name,
+            url,
+            source,
+            &[],
+            |connector| connector,
+            environment,
+        )?,
     )?))
 }
 
 /// Builds the client for a bucket. `delegates` are the service accounts through which another
-/// service account is impersonated.
+/// service account is impersonated. `adapt` can put another service in front of the connection.
 fn store(
     bucket: &str,
     url: Option<String>,
     source: GoogleSource,
     delegates: &[String],
-    kms_key: Option<HeaderValue>,
+    adapt: impl FnOnce(Connector) -> Connector,
     environment: &Environment,
 ) -> Result<object_store::Result<GoogleCloudStorage>, String> {
     let network = Network::new("GOOGLE_", environment);
@@ -65,30 +70,8 @@ fn store(
     if let Some(skip) = environment.value(&["GOOGLE_SKIP_SIGNATURE"]) {
         builder = builder.with_config(GoogleConfigKey::SkipSignature, skip);
     }
-    let connector = match kms_key {
-        Some(kms_key) => Connector::new(&network).behind(|client| Encrypting { client, kms_key }),
-        None => Connector::new(&network),
-    };
     Ok(builder
         .with_retry(no_retries())
-        .with_http_connector(connector)
+        .with_http_connector(adapt(Connector::new(&network)))
         .build())
-}
-
-/// Has each upload encrypted with a key in Cloud KMS.
-#[derive(Debug)]
-struct Encrypting {
-    client: HttpClient,
-    kms_key: HeaderValue,
-}
-
-#[async_trait]
-impl HttpService for Encrypting {
-    async fn call(&self, mut request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        if request.method() == Method::PUT {
-            let headers = request.headers_mut();
-            headers.insert("x-goog-encryption-kms-key-name", self.kms_key.clone());
-        }
-        self.client.execute(request).await
-    }
 }

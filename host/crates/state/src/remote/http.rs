@@ -32,6 +32,11 @@ impl Connector {
         Self(HttpClient::new(Service(Transport::new(network))))
     }
 
+    /// The client for the requests that `object_store` does not have.
+    pub(super) fn client(&self) -> &HttpClient {
+        &self.0
+    }
+
     /// Passes every request through another service first.
     pub(super) fn behind<S: HttpService>(self, service: impl FnOnce(HttpClient) -> S) -> Self {
         Self(HttpClient::new(service(self.0)))

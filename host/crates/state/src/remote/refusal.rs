@@ -77,10 +77,8 @@ pub(super) fn fault(refusal: &Refusal) -> Option<StoreFault> {
         ) => StoreFault::explained(format!("access is denied: {said}"), LOG_IN_AGAIN),
         (403, "AuthorizationPermissionMismatch") => StoreFault::MissingRole(said),
         (403, _) => StoreFault::Denied(said),
+        (501, _) | (_, "NotImplemented") => StoreFault::Unimplemented(said),
         (400, _) if is_about_checksums => StoreFault::Checksum(said),
-        (501, _) => StoreFault::Refused(format!(
-            "the backend lacks a feature that pravo needs, probably conditional writes ({said})"
-        )),
         _ if is_rate_limit => StoreFault::Explained {
             reason: said,
             help: "The backend limits the rate of requests. Try again later.".to_owned(),

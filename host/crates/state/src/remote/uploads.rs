@@ -67,7 +67,8 @@ pub(super) fn expecting(version: Option<&Version>) -> PutMode {
     version.cloned().map_or(PutMode::Create, PutMode::Update)
 }
 
-async fn put(
+/// Returns `None` if the condition in `options` fails.
+pub(super) async fn put(
     bucket: &dyn ObjectStore,
     key: &Path,
     bytes: &[u8],

@@ -17,7 +17,7 @@ struct AnnouncingLock {
 
 impl State {
     pub(super) fn announcing(&self, lock: Box<dyn StateLock>) -> Box<dyn StateLock> {
-        match (&self.backend, self.storage()) {
+        match (self.backend(), self.storage()) {
             (Backend::Memory(_), _) | (_, Storage::Remote(..)) => lock,
             (_, Storage::File(path)) => Box::new(AnnouncingLock {
                 lock,

@@ -63,12 +63,12 @@ impl State {
     /// Fails if the state does not exist, is frozen, or cannot be read, or if its history does not
     /// have the transaction.
     pub fn backup(&self, options: BackupOptions) -> Result<Backup, StateError> {
-        match &self.backend {
+        match self.backend() {
             Backend::Log(log) if options.partial => {
                 let state = Self {
                     name: self.name.clone(),
                     server: self.server.clone(),
-                    backend: Backend::Log(log.partial()?),
+                    backend: Backend::Log(log.partial()?).into(),
                     context: self.context.clone(),
                     follower: None,
                 };
@@ -84,7 +84,7 @@ impl State {
     /// Backs up the state after the transaction `at`, or else after its last transaction.
     fn backup_at(&self, at: Option<u64>) -> Result<Backup, StateError> {
         let view = self.usable_view()?;
-        let gap = match &self.backend {
+        let gap = match self.backend() {
             Backend::Log(log) => log.gap()?,
             _ => None,
         };
@@ -136,7 +136,7 @@ impl State {
     fn image_at(&self, view: &View, at: u64) -> Result<TableImage, StateError> {
         // This also drops cached entries that do not lead to the current state.
         let current = view.image()?;
-        if let Backend::Log(log) = &self.backend
+        if let Backend::Log(log) = self.backend()
             && let Some(earlier) = log.replay_until(at)?
         {
             return earlier.image();

@@ -33,7 +33,7 @@ pub(super) enum Frozen {
 impl Frozen {
     /// Returns why the state is frozen, if it is.
     pub(super) fn of(state: &State, view: &dyn StateView) -> Result<Option<Self>, StateError> {
-        if let Backend::Log(log) = &state.backend
+        if let Backend::Log(log) = state.backend()
             && let Some(arrival) = log.awaited()
             && view.last_transaction()?.is_none()
         {

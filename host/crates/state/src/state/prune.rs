@@ -153,7 +153,7 @@ impl State {
             .iter()
             .filter(|run| run.id <= until)
             .count();
-        let is_unfinished = matches!(&self.backend, Backend::Log(log) if log.is_pruning());
+        let is_unfinished = matches!(self.backend(), Backend::Log(log) if log.is_pruning());
         let purges = request.secret.is_some() || !request.attributes.is_empty();
         if dropped == 0 && !purges && !is_unfinished {
             return Ok((None, Pruned::default()));

@@ -28,7 +28,7 @@ impl State {
     /// # Errors
     /// Fails if the state cannot be written.
     pub fn recover(&self, discard: bool) -> Result<Vec<Record>, StateError> {
-        if matches!(self.backend, Backend::Tables(_)) && self.kept_files()?.own.is_empty() {
+        if matches!(self.backend(), Backend::Tables(_)) && self.kept_files()?.own.is_empty() {
             return Ok(Vec::new());
         }
 

@@ -190,7 +190,7 @@ impl State {
         } else {
             None
         };
-        match &self.backend {
+        match self.backend() {
             Backend::Tables(_) | Backend::Memory(_) => is_plain == Some(false),
             Backend::Log(log) => is_plain == Some(true) || log.rejects_keys(),
         }
@@ -252,7 +252,10 @@ impl State {
         if !encrypt {
             self.context.operator.allow_plain_text(self)?;
         }
+        self.replace_data_key(encrypt)
+    }
 
+    pub(super) fn replace_data_key(&self, encrypt: bool) -> Result<(), StateError> {
         self.retry_while_locked(|| match self.storage() {
             Storage::Remote(log, _) => {
                 let log = log.accepting_plain()?;

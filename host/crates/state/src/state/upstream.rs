@@ -4,6 +4,7 @@
 //! transaction that exists only in memory. Whoever takes the lock next stores that transaction.
 
 use std::any::Any;
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
 
 use pravo_model::state::{
@@ -20,6 +21,14 @@ use crate::view::{View, ViewSource};
 
 /// The other program's state.
 pub trait Upstream: Any + Send + Sync {
+    /// The file to use for the rest of this run in place of the store of `state`, if that cannot
+    /// serve. `stored` is what the first attempt to read the store has given.
+    fn substitute(
+        &self,
+        state: &State,
+        stored: Result<&dyn StateView, &StateError>,
+    ) -> Option<PathBuf>;
+
     /// A secret from which the key of a new state is derived. A saved plan depends on that key, so
     /// all runs have to agree on it before any of them has stored it.
     fn key_material(&self, empty: &dyn StateView) -> Option<Vec<u8>>;
@@ -148,7 +157,20 @@ impl Follower {
     /// Returns the state as its store has it. On the first call, a state that does not exist yet
     /// gets the key that the upstream derives.
     fn stored_view(&self, state: &State) -> Result<View, StateError> {
-        let view = state.usable_view()?;
+        let mut view = state.usable_view();
+        // The substitute may be unusable too, for example if it has an earlier passphrase.
+        for _ in 0..2 {
+            let stored = view.as_ref().map(|view| view as &dyn StateView);
+            let substitute = match self.has_key.get() {
+                None => self.upstream.substitute(state, stored),
+                Some(()) => None,
+            };
+            let Some(path) = substitute else { break };
+            state.continue_in_file(&path)?;
+            view = state.usable_view();
+        }
+
+        let view = view?;
         if self.has_key.set(()).is_err() || view.last_transaction()?.is_some() {
             return Ok(view);
         }
@@ -156,7 +178,7 @@ impl Follower {
             return Ok(view);
         };
         let key = blake3::derive_key("pravo key of a synced state", &material);
-        match &state.backend {
+        match state.backend() {
             Backend::Tables(file) => file.new_key.choose(key),
             Backend::Log(log) => log.choose_key(key),
             Backend::Memory(_) => {}

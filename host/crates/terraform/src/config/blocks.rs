@@ -229,7 +229,7 @@ pub(super) fn identifier(name: &str, span: Span) -> Decoded<Name> {
 }
 
 /// The block of this `kind` in `content`, if there is one. Two are an error.
-fn single<'c>(content: &'c Content, kind: &str) -> Decoded<Option<&'c Block>> {
+pub(super) fn single<'c>(content: &'c Content, kind: &str) -> Decoded<Option<&'c Block>> {
     let mut blocks = content
         .blocks
         .iter()
@@ -288,12 +288,6 @@ impl BlockFields {
             .iter()
             .find(|attribute| *attribute.name.text == *name)
             .map(|attribute| &attribute.value)
-    }
-
-    /// See [`newer::check_constant`].
-    pub(super) fn check_constant(&self, name: &str) -> Decoded<()> {
-        self.get(name)
-            .map_or(Ok(()), |value| newer::check_constant(name, value))
     }
 
     pub(super) fn required(&self, name: &str) -> Decoded<&Expr> {

@@ -66,13 +66,13 @@ pub fn constant(expression: &Expression) -> Result<Value, pravo_diag::Diagnostic
     Constants::default().value(expression)
 }
 
-/// A host that refuses all access to files. Only the functions in the `source` of a module can
-/// reach it.
+/// A host that refuses all access to files. Only the functions in the arguments that are evaluated
+/// before a plan can reach it, such as the `source` of a module.
 struct NoHost;
 
 fn refusal() -> FileError {
     FileError::Refused(
-        "the source of a module cannot depend on files; use a constant variable".into(),
+        "a value that is needed before the plan cannot depend on files; use a variable".into(),
     )
 }
 

@@ -9,11 +9,12 @@
 //! | What does an address or a reference say that is not evaluated? | `traversal` |
 //! | Which syntax is refused although it is no mistake? | `newer` |
 //! | What do the blocks of a test mean? | `test_file` |
-//! | What does each kind of block mean? | `values`, `resources`, `provisioners`, `calls`, `providers`, `settings`, `refactoring` |
+//! | What does each kind of block mean? | `values`, `resources`, `provisioners`, `calls`, `providers`, `settings`, `encryption`, `refactoring` |
 
 mod blocks;
 mod calls;
 mod constants;
+pub(crate) mod encryption;
 mod files;
 pub(crate) mod newer;
 mod providers;
@@ -29,7 +30,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 
-use pravo_diag::Span;
+use pravo_diag::{Diagnostic, Span};
 use pravo_hcl::syntax::{Attribute, Body, Expression};
 use pravo_hcl::types::Constraint;
 use pravo_hcl::value::{Name, Value};
@@ -68,6 +69,8 @@ pub struct Module {
     pub undeclared_imports: BTreeMap<ResourceName, Span>,
     /// The `backend` or `cloud` block.
     pub backend: Option<Backend>,
+    /// OpenTofu's `encryption` block.
+    pub(crate) encryption: Option<encryption::EncryptionBlock>,
     pub(crate) moves: Vec<Moved>,
     pub(crate) removals: Vec<Removed>,
     /// A `required_version` that excludes the version of Terraform that pravo follows.
@@ -170,13 +173,23 @@ pub struct Provisioner {
 #[derive(Debug, Default)]
 pub struct Lifecycle {
     pub create_before_destroy: bool,
-    pub prevent_destroy: bool,
+    /// `prevent_destroy`, unless it is a constant that is false. See
+    /// [`Tree::protects`](crate::tree::Tree::protects) for its value.
+    pub(crate) prevent_destroy: Option<Protection>,
     /// With paths as CUE writes them, and the position of the list.
     pub ignore_changes: Option<(IgnoreChanges, Span)>,
     /// A list of traversals that start at managed resources of the same module.
     pub replace_triggered_by: Option<Expr>,
     pub preconditions: Vec<Condition>,
     pub postconditions: Vec<Condition>,
+}
+
+/// The argument `prevent_destroy` of a block that it may protect.
+#[derive(Debug)]
+pub(crate) enum Protection {
+    Always,
+    /// It refers to variables or local values, so it can differ between the calls of a module.
+    Conditional(Expr),
 }
 
 /// A `module` block. Its arguments name variables of the module, and include the required ones.
@@ -320,6 +333,18 @@ pub struct Backend {
     /// The label of a `backend` block, or `cloud`.
     pub kind: Name,
     pub span: Span,
-    /// The arguments, which are constants. A nested block is an object.
+    /// The arguments whose values are known. A nested block is an object.
     pub settings: BTreeMap<Name, Value>,
+    /// The arguments that use variables, local values or functions, as OpenTofu allows.
+    pub computed: BTreeMap<Name, Expr>,
+    /// The computed arguments that have no value in this run, each with the reason. Only a command
+    /// that has to select the backend fails on them, so `validate` needs no variables.
+    pub unresolved: BTreeMap<Name, Diagnostic>,
+}
+
+impl Module {
+    /// Whether the module has OpenTofu's `encryption` block.
+    pub fn has_encryption(&self) -> bool {
+        self.encryption.is_some()
+    }
 }

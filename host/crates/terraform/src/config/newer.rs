@@ -34,7 +34,6 @@ const UNSUPPORTED: &[(&str, &str, &str)] = &[
     ("a test file", "override_ephemeral", TERRAFORM_1_17),
     ("a `provider` block", "for_each", OPENTOFU),
     ("terraform_data", "store", LATER),
-    ("a `terraform` block", "encryption", OPENTOFU),
     ("a `terraform` block", "experiments", EXPERIMENTS),
     ("a `terraform` block", "state_store", EXPERIMENTS),
 ];
@@ -70,12 +69,6 @@ pub(super) fn check_names(place: &str, content: &Content) -> Decoded<()> {
         .chain(blocks)
         .find_map(|name| refusal(place, name))
         .map_or(Ok(()), Err)
-}
-
-/// Refuses variables and local values in an argument that must be a constant in Terraform, but not
-/// in OpenTofu.
-pub(super) fn check_constant(name: &str, value: &Expression) -> Decoded<()> {
-    refuse_variables(name, value, OPENTOFU)
 }
 
 /// Refuses variables and local values in `name`, where only `origin` allows them.

@@ -11,7 +11,8 @@ use super::provisioners::provisioners;
 use super::traversal::{Traversal, TraversalStep, list};
 use super::values::conditions;
 use super::{
-    AddressPart, Check, Constants, DATA, Expr, Lifecycle, ProviderName, Repetition, Resource, newer,
+    AddressPart, Check, Constants, DATA, Expr, Lifecycle, Protection, ProviderName, Repetition,
+    Resource, newer,
 };
 use crate::address::ResourceName;
 
@@ -251,10 +252,9 @@ fn lifecycle(fields: &BlockFields, constants: &Constants) -> Decoded<Lifecycle> 
             check_trigger(trigger)?;
         }
     }
-    fields.check_constant("prevent_destroy")?;
     Ok(Lifecycle {
         create_before_destroy: constants.flag(fields, "create_before_destroy", false)?,
-        prevent_destroy: constants.flag(fields, "prevent_destroy", false)?,
+        prevent_destroy: protection(fields, constants)?,
         ignore_changes: fields
             .get("ignore_changes")
             .map(|written| ignore_changes(written).map(|ignored| (ignored, written.span)))
@@ -263,6 +263,27 @@ fn lifecycle(fields: &BlockFields, constants: &Constants) -> Decoded<Lifecycle> 
         preconditions: conditions(fields, "precondition")?,
         postconditions: conditions(fields, "postcondition")?,
     })
+}
+
+fn protection(fields: &BlockFields, constants: &Constants) -> Decoded<Option<Protection>> {
+    let Some(written) = fields.get("prevent_destroy") else {
+        return Ok(None);
+    };
+    let references = written.references();
+    if references.is_empty() {
+        let is_set = constants.flag(fields, "prevent_destroy", false)?;
+        return Ok(is_set.then_some(Protection::Always));
+    }
+
+    // It also protects the instances that are gone from the code, which have no `each` or `count`.
+    let is_allowed = |root: &str| matches!(root, "var" | "local");
+    match references.iter().find(|one| !is_allowed(one.root)) {
+        Some(other) => Err(invalid(
+            other.span,
+            "`prevent_destroy` can refer only to variables and local values",
+        )),
+        None => Ok(Some(Protection::Conditional(written.clone()))),
+    }
 }
 
 /// Checks that an entry of `replace_triggered_by` names a managed resource of the same module, with

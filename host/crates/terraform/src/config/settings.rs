@@ -6,9 +6,10 @@ use std::ops::RangeInclusive;
 
 use pravo_diag::Span;
 use pravo_hcl::syntax::{Block, Body};
-use pravo_hcl::value::{Name, Value};
+use pravo_hcl::value::Value;
 
 use super::blocks::{BlockSchema, Decoded, MergedBlock, duplicate, header, invalid};
+use super::encryption::EncryptionBlock;
 use super::providers::requirement;
 use super::{Backend, Constants, Module, newer};
 
@@ -19,6 +20,7 @@ const SETTINGS: BlockSchema = BlockSchema {
         ("required_providers", 0),
         ("backend", 1),
         ("cloud", 0),
+        ("encryption", 0),
         ("provider_meta", 1),
     ],
 };
@@ -32,6 +34,7 @@ const PATCHES: RangeInclusive<u64> = 0..=99;
 pub(super) struct SettingsDecoder {
     requirements: Option<Span>,
     backend: Option<Span>,
+    encryption: Option<Span>,
     /// Whether a required provider that cannot be read is left out.
     skips_unreadable: bool,
 }
@@ -41,6 +44,7 @@ impl SettingsDecoder {
         Self {
             requirements: None,
             backend: None,
+            encryption: None,
             skips_unreadable,
         }
     }
@@ -99,12 +103,12 @@ impl SettingsDecoder {
                 }
                 "backend" | "cloud" => {
                     once(&mut self.backend, "the backend", header(nested))?;
-                    let kind = nested.labels.first().unwrap_or(&nested.kind).text.clone();
-                    module.backend = Some(Backend {
-                        kind,
-                        span: header(nested),
-                        settings: backend_settings(&nested.body, constants)?,
-                    });
+                    module.backend = Some(backend(nested, constants)?);
+                }
+                "encryption" => {
+                    once(&mut self.encryption, "`encryption`", header(nested))?;
+                    let encryption = EncryptionBlock::decode(&nested.body, constants)?;
+                    module.encryption.get_or_insert_default().merge(encryption);
                 }
                 // `provider_meta` only tells a provider's vendor which module is in use.
                 _ => {}
@@ -114,23 +118,46 @@ impl SettingsDecoder {
     }
 }
 
-fn backend_settings(body: &Body, constants: &Constants) -> Decoded<BTreeMap<Name, Value>> {
+/// Decodes a `backend` or `cloud` block. The arguments that are not constants are evaluated when
+/// the project's tree is read.
+fn backend(block: &Block, constants: &Constants) -> Decoded<Backend> {
+    let content = block.body.content(|_| None)?;
+    let mut backend = Backend {
+        kind: block.labels.first().unwrap_or(&block.kind).text.clone(),
+        span: header(block),
+        settings: BTreeMap::new(),
+        computed: BTreeMap::new(),
+        unresolved: BTreeMap::new(),
+    };
+
+    for attribute in &content.attributes {
+        let name = attribute.name.text.clone();
+        match constants.value(&attribute.value) {
+            Ok(value) => _ = backend.settings.insert(name, value),
+            Err(_) => _ = backend.computed.insert(name, attribute.value.clone()),
+        }
+    }
+    for nested in &content.blocks {
+        let settings = nested_settings(&nested.body, constants)?;
+        backend.settings.insert(nested.kind.text.clone(), settings);
+    }
+    Ok(backend)
+}
+
+/// The contents of a block within a backend, such as `workspaces`, as an object.
+fn nested_settings(body: &Body, constants: &Constants) -> Decoded<Value> {
     let content = body.content(|_| None)?;
-    let attributes = content.attributes.iter().map(|attribute| {
-        newer::check_constant(&attribute.name.text, &attribute.value)?;
-        Ok((
-            attribute.name.text.clone(),
-            constants.evaluator.constant(&attribute.value)?,
-        ))
-    });
-    let blocks = content.blocks.iter().map(|block| {
-        let settings = backend_settings(&block.body, constants)?;
-        Ok((
-            block.kind.text.clone(),
-            Value::object(settings.into_iter().collect()),
-        ))
-    });
-    attributes.chain(blocks).collect()
+    let mut settings = BTreeMap::new();
+    for attribute in &content.attributes {
+        newer::refuse_variables(&attribute.name.text, &attribute.value, newer::OPENTOFU)?;
+        let value = constants.value(&attribute.value)?;
+        settings.insert(attribute.name.text.clone(), value);
+    }
+    for block in &content.blocks {
+        let nested = nested_settings(&block.body, constants)?;
+        settings.insert(block.kind.text.clone(), nested);
+    }
+    Ok(Value::object(settings.into_iter().collect()))
 }
 
 /// Whether a constraint allows one of [`MINOR_VERSIONS`]. `None` if it is malformed.

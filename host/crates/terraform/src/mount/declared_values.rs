@@ -26,7 +26,8 @@ impl Mount {
             return Ok(());
         }
         let summary = format!(
-            "var.{} cannot be set here, because it has already chosen a module",
+            "var.{} cannot be set here, because it has already chosen a module or set \
+             `prevent_destroy`",
             variable.name
         );
         Err(Diagnostic::error("terraform.variable", summary)

@@ -31,6 +31,8 @@ use crate::remote_state;
 /// What all instances of a block have in common.
 struct SharedByInstances {
     resource: Arc<Resource>,
+    /// The value of `prevent_destroy`.
+    is_protected: bool,
     provider: InstanceId,
     /// The provider of the instances that a test overrides.
     mock: Option<InstanceId>,
@@ -212,6 +214,7 @@ impl Mount {
         trace.has_failed |= self.graph.has_failed(id);
         trace.undecided = trace.undecided.or(configuration.undecided);
         let shared = SharedByInstances {
+            is_protected: self.modules.get(module).tree.protects(resource),
             resource: resource.clone(),
             provider,
             mock,
@@ -411,7 +414,7 @@ impl Mount {
         let mut meta = Meta {
             create_before_destroy: kind == Kind::Resource
                 && self.create_first.contains(&path.module, &resource.name),
-            prevent_destroy: resource.lifecycle.prevent_destroy,
+            prevent_destroy: shared.is_protected,
             ignore_changes: resource
                 .lifecycle
                 .ignore_changes

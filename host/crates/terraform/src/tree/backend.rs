@@ -17,7 +17,9 @@ impl TreeReader<'_> {
 
     /// The `backend` or `cloud` block. The modules that the project calls need not be installed.
     pub fn backend(&mut self) -> Result<Option<Backend>, Vec<Diagnostic>> {
-        Ok(TreeWalk::read_top(self)?.backend)
+        let (mut walk, mut project) = TreeWalk::read_top(self)?;
+        walk.evaluate_backend(&mut project);
+        Ok(project.backend)
     }
 
     /// Whether the project has a `cloud` block or a `remote` backend. Returns `None` if its files

@@ -4,6 +4,8 @@
 //! |---|---|
 //! | Where does a call lead, and when is a tree too large? | `walk` |
 //! | Which source and version does a call have? | `sources` |
+//! | Which values do a backend and `prevent_destroy` have, if they use variables? | `early` |
+//! | How is the project encrypted? | `encryption` |
 //! | Which files of a directory are read? | `directory`, `options` |
 //! | Can the backend of a project with errors select a workspace? | `backend` |
 //! | Which versions does a project allow, if pravo does not run it? | `constraints` |
@@ -17,6 +19,8 @@ mod calls;
 mod constraints;
 mod deprecations;
 mod directory;
+mod early;
+mod encryption;
 mod options;
 mod refactoring;
 mod references;
@@ -36,11 +40,14 @@ use pravo_model::specification::Input;
 
 pub use self::constraints::version_constraints;
 pub use self::directory::is_source_name;
+pub use self::early::EarlyProtection;
 pub use self::options::{Options, VariableSources};
 pub(crate) use self::references::check_all as check_all_references;
 use self::walk::TreeWalk;
-use crate::address::InstancePath;
-use crate::config::{AddressPart, Module, ProviderName, Repetition, RequiredProvider};
+use crate::address::{InstancePath, ResourceName};
+use crate::config::{
+    AddressPart, Module, Protection, ProviderName, Repetition, RequiredProvider, Resource,
+};
 use crate::moves::Moves;
 use crate::test_run::TestRun;
 
@@ -56,8 +63,10 @@ pub struct Tree {
     pub children: BTreeMap<Name, Arc<Tree>>,
     /// Where each of the children comes from.
     pub origins: BTreeMap<Name, Origin>,
-    /// The values of the variables that have chosen the modules below it.
+    /// The values of the variables that have chosen the modules below it, or what is protected.
     pub chosen_by: BTreeMap<Name, Value>,
+    /// The value of each `prevent_destroy` that is not a constant.
+    pub protections: BTreeMap<ResourceName, EarlyProtection>,
     /// Set for the top module in a run of a test.
     pub test: Option<Arc<TestRun>>,
 }
@@ -217,9 +226,22 @@ impl Tree {
     pub fn protected_resource(&self) -> Option<Span> {
         self.all()
             .into_iter()
-            .flat_map(|(_, tree)| tree.module.resources.values())
-            .find(|resource| resource.lifecycle.prevent_destroy)
+            .find_map(|(_, tree)| {
+                let mut resources = tree.module.resources.values();
+                resources.find(|resource| tree.protects(resource))
+            })
             .map(|resource| resource.span)
+    }
+
+    /// Whether `prevent_destroy` protects one of this module's resources.
+    pub(crate) fn protects(&self, resource: &Resource) -> bool {
+        match resource.lifecycle.prevent_destroy {
+            None => false,
+            Some(Protection::Always) => true,
+            Some(Protection::Conditional(_)) => {
+                self.protections.get(&resource.name) != Some(&EarlyProtection::Off)
+            }
+        }
     }
 
     /// The headers of the destroy-time provisioners other than `local-exec`, in all modules.

@@ -33,7 +33,8 @@ pub struct Options {
     pub skips_unreadable: bool,
 }
 
-/// Supplies what sets a project's variables. It is asked only if one of them is constant.
+/// Supplies what sets a project's variables. It is asked only if one of them is needed before the
+/// plan.
 pub trait VariableSources: Send + Sync {
     /// The sources for the project in `root`, from the lowest precedence to the highest.
     fn sources(

@@ -1,17 +1,22 @@
 //! Evaluates the `source` and `version` of calls, before there is a plan.
 //!
-//! They may use variables that have `const = true`, local values and `path.module`. Everything else
-//! is unknown, so a local value may mix both kinds as long as only known parts are used.
+//! They may use variables, local values and `path.module`. Everything else is unknown, so a local
+//! value may mix both kinds as long as only known parts are used.
+//!
+//! Each call of a module has two scopes. One knows only the variables that have `const = true`, as
+//! in Terraform. The other is for [`early`](super::early) evaluation as in OpenTofu, and fetches any
+//! variable when an expression needs it.
 
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, HashMap, HashSet};
+use std::rc::Rc;
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, Span};
 use pravo_hcl::eval::{Evaluator, Scope};
 use pravo_hcl::syntax::{Expression, Reference};
 use pravo_hcl::types::Type;
-use pravo_hcl::value::{Name, Value};
+use pravo_hcl::value::{Marks, Name, Value};
 
 use super::Origin;
 use crate::config::{Call, Condition, Module, Variable};
@@ -20,6 +25,20 @@ use crate::mount::label;
 /// The values that a module's constant variables are given, each with the place where it is
 /// written.
 pub(super) type ConstantArguments = BTreeMap<Name, (Value, Span)>;
+
+/// A scope from which those of the called modules fetch their variables.
+pub(super) type SharedScope = Rc<RefCell<ConstantScope>>;
+
+/// Where a scope for early evaluation fetches its variables.
+#[derive(Clone)]
+pub(super) enum EarlyInputs {
+    /// From the values that whoever runs the project has given.
+    Operator(Rc<OnceCell<ConstantArguments>>),
+    /// From the arguments of a call, which are evaluated in the caller's scope.
+    Call(SharedScope, Arc<Call>),
+    /// Nowhere: CUE calls the module, and its inputs are not known yet.
+    Unknown,
+}
 
 /// What is known in one call of a module while the tree is read.
 #[derive(Clone)]
@@ -33,6 +52,11 @@ pub(super) struct ConstantScope {
     used: RefCell<BTreeMap<Name, Value>>,
     /// The local values that have been needed so far.
     locals: HashMap<Name, Value>,
+    /// `None` if only constant variables may be used.
+    early_inputs: Option<EarlyInputs>,
+    /// The project's variables that were fetched for this scope or a called module, and have no
+    /// value.
+    unset: Vec<Arc<Variable>>,
 }
 
 impl Call {
@@ -62,14 +86,7 @@ impl ConstantScope {
     ) -> Result<Self, Diagnostic> {
         let mut variables = BTreeMap::new();
         for variable in constant_variables(&module) {
-            let given = given
-                .remove(&variable.name)
-                .filter(|(value, _)| variable.nullable || !value.is_null());
-            let value = match (given, &variable.constraint) {
-                (None, _) => variable.default.clone(),
-                (Some((value, _)), None) => Some(value),
-                (Some((value, span)), Some(ty)) => Some(evaluator.constrain(&value, ty, span)?),
-            };
+            let value = value_of(variable, given.remove(&variable.name), evaluator)?;
             variables.extend(value.map(|value| (variable.name.clone(), value)));
         }
         let known = Self {
@@ -78,32 +95,53 @@ impl ConstantScope {
             variables,
             used: RefCell::default(),
             locals: HashMap::new(),
+            early_inputs: None,
+            unset: Vec::new(),
         };
         // Validate a copy, so that the variables which only validations read do not count as used.
         known.clone().validate(evaluator)?;
         Ok(known)
     }
 
+    /// Creates a scope that can use all variables of `module`.
+    pub(super) fn early(module: Arc<Module>, path: &str, inputs: EarlyInputs) -> Self {
+        Self {
+            module,
+            path: Value::string(path),
+            variables: BTreeMap::new(),
+            used: RefCell::default(),
+            locals: HashMap::new(),
+            early_inputs: Some(inputs),
+            unset: Vec::new(),
+        }
+    }
+
     /// Keeps a value that its variable rejects from choosing a module. A validation that cannot be
     /// evaluated yet is left to the plan, which checks all of them.
     fn validate(mut self, evaluator: &Evaluator<'_>) -> Result<(), Diagnostic> {
-        for variable in constant_variables(&self.module.clone()) {
-            for Condition { condition, message } in &variable.validations {
-                let mut evaluate = |expression: &Expression, ty| {
-                    let value = self.evaluate(expression, evaluator).ok()?;
-                    evaluator.convert(&value, ty, expression.span).ok()
-                };
-                if evaluate(condition, &Type::Bool).and_then(|holds| holds.as_bool()) != Some(false)
-                {
-                    continue;
-                }
-                let message = evaluate(message, &Type::String).filter(|text| !text.marks().any());
-                let detail = message.as_ref().and_then(Value::as_str).unwrap_or_default();
-                let summary = format!("the value of var.{} is not valid", variable.name);
-                return Err(Diagnostic::error("terraform.condition", summary)
-                    .at(condition.span, "")
-                    .with_detail(detail.trim()));
+        constant_variables(&self.module.clone())
+            .try_for_each(|variable| self.validate_variable(variable, evaluator))
+    }
+
+    fn validate_variable(
+        &mut self,
+        variable: &Variable,
+        evaluator: &Evaluator<'_>,
+    ) -> Result<(), Diagnostic> {
+        for Condition { condition, message } in &variable.validations {
+            let mut evaluate = |expression: &Expression, ty| {
+                let value = self.evaluate(expression, evaluator).ok()?;
+                evaluator.convert(&value, ty, expression.span).ok()
+            };
+            if evaluate(condition, &Type::Bool).and_then(|holds| holds.as_bool()) != Some(false) {
+                continue;
             }
+            let message = evaluate(message, &Type::String).filter(|text| !text.marks().any());
+            let detail = message.as_ref().and_then(Value::as_str).unwrap_or_default();
+            let summary = format!("the value of var.{} is not valid", variable.name);
+            return Err(Diagnostic::error("terraform.condition", summary)
+                .at(condition.span, "")
+                .with_detail(detail.trim()));
         }
         Ok(())
     }
@@ -153,37 +191,124 @@ impl ConstantScope {
     }
 
     /// The variables that sources, versions and arguments have used.
-    pub(super) fn into_used(self) -> BTreeMap<Name, Value> {
-        self.used.into_inner()
+    pub(super) fn used(&self) -> BTreeMap<Name, Value> {
+        self.used.borrow().clone()
     }
 
     /// Evaluates an expression whose value must be known, and must not be secret. `what` describes
     /// the value in errors.
-    fn constant(
+    pub(super) fn constant(
+        &mut self,
+        expression: &Expression,
+        what: &str,
+        evaluator: &Evaluator<'_>,
+    ) -> Result<Value, Diagnostic> {
+        let value = self.known(expression, what, evaluator)?;
+        if value.all_marks().any() {
+            return Err(invalid(format!("{what} cannot be secret"), expression.span)
+                .with_help("it is shown and stored; supply credentials through the environment"));
+        }
+        Ok(value)
+    }
+
+    /// Like [`Self::constant`], but the value may be secret.
+    pub(super) fn known(
         &mut self,
         expression: &Expression,
         what: &str,
         evaluator: &Evaluator<'_>,
     ) -> Result<Value, Diagnostic> {
         let value = self.evaluate(expression, evaluator)?;
-        if value.all_marks().any() {
-            return Err(invalid(format!("{what} cannot be secret"), expression.span)
-                .with_help("it is shown and stored; supply credentials through Git or a token"));
-        }
         if value.is_wholly_known() {
             return Ok(value);
         }
+
         let unknown = expression.references().into_iter().find(|reference| {
             self.resolve(reference)
                 .is_ok_and(|(value, _)| !value.is_wholly_known())
         });
-        Err(invalid(
-            format!("{what} must be known before the plan"),
-            unknown.map_or(expression.span, |reference| reference.span),
-        )
-        .with_help(
-            "it can use only variables that have `const = true`, and local values made from them",
-        ))
+        let span = unknown.map_or(expression.span, |reference| reference.span);
+        if let Some(variable) = self.unset.last() {
+            return Err(unset_error(
+                variable,
+                &format!("is needed for {what}"),
+                span,
+            ));
+        }
+        let help = match self.early_inputs {
+            Some(EarlyInputs::Operator(_) | EarlyInputs::Call(..)) => {
+                "it can use only variables and local values that depend on no resource, `count` or \
+                 `each`"
+            }
+            Some(EarlyInputs::Unknown) | None => {
+                "it can use only variables that have `const = true`, and local values made from them"
+            }
+        };
+        Err(invalid(format!("{what} must be known before the plan"), span).with_help(help))
+    }
+
+    /// In a scope for early evaluation, gives values to the variables that `expression` refers to.
+    fn fetch_variables(
+        &mut self,
+        expression: &Expression,
+        evaluator: &Evaluator<'_>,
+    ) -> Result<(), Diagnostic> {
+        let Some(inputs) = self.early_inputs.clone() else {
+            return Ok(());
+        };
+        let module = self.module.clone();
+        let references = expression.references();
+        let variables = references
+            .iter()
+            .filter(|reference| reference.root == "var")
+            .filter_map(|reference| module.variables.get(name_in(reference)?));
+
+        for variable in variables {
+            if self.variables.contains_key(&variable.name) {
+                continue;
+            }
+            let value = self.fetch(variable, &inputs, evaluator)?.marked(Marks {
+                concealed: false,
+                sensitive: variable.sensitive,
+                ephemeral: variable.ephemeral,
+            });
+            self.variables.insert(variable.name.clone(), value);
+            if let Err(error) = self.validate_variable(variable, evaluator) {
+                self.variables.remove(&variable.name);
+                return Err(error);
+            }
+        }
+        Ok(())
+    }
+
+    /// The value of a variable, which is unknown if only the plan can tell.
+    fn fetch(
+        &mut self,
+        variable: &Arc<Variable>,
+        inputs: &EarlyInputs,
+        evaluator: &Evaluator<'_>,
+    ) -> Result<Value, Diagnostic> {
+        let given = match inputs {
+            EarlyInputs::Operator(values) => values
+                .get()
+                .and_then(|values| values.get(&variable.name).cloned()),
+            EarlyInputs::Call(caller, call) => call.arguments.get(&variable.name).map(|argument| {
+                // An argument that reads a file, for example, fails here but not in the plan.
+                let mut caller = caller.borrow_mut();
+                let value = caller.evaluate(&argument.value, evaluator);
+                self.unset.extend(caller.unset.iter().cloned());
+                let value = value.unwrap_or_else(|_| Value::untyped());
+                (value, argument.value.span)
+            }),
+            EarlyInputs::Unknown if variable.is_constant => None,
+            EarlyInputs::Unknown => return Ok(Value::untyped()),
+        };
+
+        let value = value_of(variable, given, evaluator)?;
+        Ok(value.unwrap_or_else(|| {
+            self.unset.push(variable.clone());
+            Value::untyped()
+        }))
     }
 
     /// Evaluates `expression`, after the local values that it needs. Uses no recursion for those.
@@ -209,6 +334,7 @@ impl ConstantScope {
         while let Some((local, is_ready)) = pending.pop() {
             let name = &local.name.text;
             if is_ready {
+                self.fetch_variables(&local.value, evaluator)?;
                 let value = evaluator.evaluate(&local.value, self)?;
                 self.locals.insert(name.clone(), value);
             } else if self.locals.contains_key(name) {
@@ -221,26 +347,23 @@ impl ConstantScope {
                 return Err(invalid(summary, local.name.span));
             }
         }
+        self.fetch_variables(expression, evaluator)?;
         evaluator.evaluate(expression, self)
     }
 
-    /// The value of a constant variable, which is also noted as used. Returns `None` if the
-    /// variable is not declared or not constant, and fails if it is constant but has no value.
+    /// The value of a variable, which is also noted as used. Returns `None` if the variable is not
+    /// declared or not available in this scope, and fails if it is constant but has no value.
     fn variable(&self, name: &str, span: Span) -> Result<Option<Value>, Diagnostic> {
-        let declared = self.module.variables.get(name);
-        let Some(variable) = declared.filter(|variable| variable.is_constant) else {
+        let Some(variable) = self.module.variables.get(name) else {
             return Ok(None);
         };
-        let value = self.variables.get(name).ok_or_else(|| {
-            let summary = format!("var.{name} chooses a module, but has no value and no default");
-            Diagnostic::error("terraform.variable", summary)
-                .at(span, "")
-                .at(variable.span, "")
-                .with_help(format!(
-                    "give it a default, or set it for every command: in a .tfvars file, with \
-                     TF_VAR_{name}, or with -var {name}=VALUE"
-                ))
-        })?;
+        let value = match self.variables.get(name) {
+            Some(value) => value,
+            None if variable.is_constant => {
+                return Err(unset_error(variable, "chooses a module", span));
+            }
+            None => return Ok(None),
+        };
         self.used
             .borrow_mut()
             .insert(variable.name.clone(), value.clone());
@@ -266,6 +389,34 @@ impl Scope for ConstantScope {
     fn call(&self, name: &str, _: &[Value]) -> Option<Result<Value, String>> {
         name.starts_with("provider::").then(|| Ok(Value::untyped()))
     }
+}
+
+/// The value of a variable that is `given` this value, if any. A null that the variable does not
+/// allow counts as no value.
+fn value_of(
+    variable: &Variable,
+    given: Option<(Value, Span)>,
+    evaluator: &Evaluator<'_>,
+) -> Result<Option<Value>, Diagnostic> {
+    let given = given.filter(|(value, _)| variable.nullable || !value.is_null());
+    match (given, &variable.constraint) {
+        (None, _) => Ok(variable.default.clone()),
+        (Some((value, _)), None) => Ok(Some(value)),
+        (Some((value, span)), Some(ty)) => evaluator.constrain(&value, ty, span).map(Some),
+    }
+}
+
+/// The error for a variable without a value. `role` follows its name in the sentence.
+fn unset_error(variable: &Variable, role: &str, span: Span) -> Diagnostic {
+    let name = &variable.name;
+    let summary = format!("var.{name} {role}, but has no value and no default");
+    Diagnostic::error("terraform.variable", summary)
+        .at(span, "")
+        .at(variable.span, "")
+        .with_help(format!(
+            "give it a default, or set it for every command: in a .tfvars file, with \
+             TF_VAR_{name}, or with -var {name}=VALUE"
+        ))
 }
 
 fn name_in<'e>(reference: &Reference<'e>) -> Option<&'e str> {

@@ -1,7 +1,9 @@
 //! Follows the calls from one module down, within limits.
 
+use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::{Path, PathBuf};
+use std::rc::Rc;
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, Span, reason};
@@ -9,7 +11,9 @@ use pravo_files::{clean_path, relative_path};
 use pravo_model::specification::Input;
 
 use super::directory::{self, ModuleLocation, unreadable};
-use super::sources::{ConstantArguments, ConstantScope, constant_variables};
+use super::sources::{
+    ConstantArguments, ConstantScope, EarlyInputs, SharedScope, constant_variables,
+};
 use super::{Request, Tree, TreeReader, calls, deprecations, refactoring, references};
 use crate::config::newer::{LATER, unsupported};
 use crate::config::{self, Call, Constants, Module};
@@ -29,10 +33,14 @@ pub(super) const MAXIMUM_ERRORS: usize = 50;
 const VERSION: &str = "terraform.version";
 
 pub(super) struct TreeWalk<'r, 'a> {
-    reader: &'r mut TreeReader<'a>,
+    pub(super) reader: &'r mut TreeReader<'a>,
     /// Without links.
     root: PathBuf,
-    constants: Constants,
+    pub(super) constants: Constants,
+    /// The project's variables and local values, unless the walk has started at a module.
+    pub(super) project: Option<Arc<Module>>,
+    /// The values that the operator has given to the project's variables, once they are needed.
+    pub(super) operator_values: Rc<OnceCell<ConstantArguments>>,
     /// By directory and download. `None` if it has errors, which have been reported.
     modules: HashMap<(PathBuf, Option<PathBuf>), Option<Arc<Module>>>,
     /// The directories of the modules whose calls are being followed.
@@ -50,7 +58,11 @@ enum Caller<'c> {
     Operator,
     /// CUE, whose inputs are not known yet.
     Specification,
-    Module(&'c mut ConstantScope, &'c Call),
+    Module {
+        constants: &'c mut ConstantScope,
+        early: &'c SharedScope,
+        call: &'c Arc<Call>,
+    },
 }
 
 fn invalid_source(request: &Request<'_>, summary: String) -> Diagnostic {
@@ -73,6 +85,8 @@ impl<'r, 'a> TreeWalk<'r, 'a> {
             reader,
             root,
             constants: Constants::default(),
+            project: None,
+            operator_values: Rc::default(),
             modules: HashMap::new(),
             callers: Vec::new(),
             calls: 0,
@@ -84,10 +98,15 @@ impl<'r, 'a> TreeWalk<'r, 'a> {
         Ok((walk, top))
     }
 
-    /// Reads the project without the modules that it calls.
-    pub(super) fn read_top(reader: &'r mut TreeReader<'a>) -> Result<Module, Vec<Diagnostic>> {
+    /// Reads the project without the modules that it calls, and returns it with the walk.
+    pub(super) fn read_top(
+        reader: &'r mut TreeReader<'a>,
+    ) -> Result<(Self, Module), Vec<Diagnostic>> {
         let (mut walk, top) = Self::start(reader)?;
-        walk.decode(&top).ok_or(walk.errors)
+        match walk.decode(&top) {
+            Some(project) => Ok((walk, project)),
+            None => Err(walk.errors),
+        }
     }
 
     /// Reads the module that a request names, or else the project.
@@ -289,32 +308,62 @@ impl<'r, 'a> TreeWalk<'r, 'a> {
         module: &Module,
         caller: Caller<'_>,
     ) -> Result<ConstantArguments, Vec<Diagnostic>> {
-        let reader = &mut *self.reader;
-        let evaluator = &self.constants.evaluator;
-        if reader.options.skips_variable_calls || constant_variables(module).next().is_none() {
+        if self.reader.options.skips_variable_calls || constant_variables(module).next().is_none() {
             return Ok(ConstantArguments::new());
         }
-        match (caller, &reader.options.variables) {
-            (Caller::Module(known, call), _) => known
-                .arguments(call, module, evaluator)
+        match caller {
+            Caller::Module {
+                constants, call, ..
+            } => constants
+                .arguments(call, module, &self.constants.evaluator)
                 .map_err(|error| vec![error]),
-            (Caller::Operator, Some(variables)) => {
-                let sources = variables.sources(module, reader.root, reader.scope)?;
-                let values = Variables::read(module, &sources, reader.sources)?.values;
-                Ok(values
-                    .into_iter()
-                    .map(|(name, setting)| (name, (setting.value, setting.span)))
-                    .collect())
-            }
-            (Caller::Operator | Caller::Specification, _) => Ok(ConstantArguments::new()),
+            Caller::Operator => self.read_operator_values(module),
+            Caller::Specification => Ok(ConstantArguments::new()),
         }
+    }
+
+    /// Reads the values of the project's variables from the command line, the environment and the
+    /// variable files.
+    pub(super) fn read_operator_values(
+        &mut self,
+        project: &Module,
+    ) -> Result<ConstantArguments, Vec<Diagnostic>> {
+        let reader = &mut *self.reader;
+        let Some(variables) = &reader.options.variables else {
+            return Ok(ConstantArguments::new());
+        };
+        let sources = variables.sources(project, reader.root, reader.scope)?;
+        let values = Variables::read(project, &sources, reader.sources)?.values;
+        Ok(values
+            .into_iter()
+            .map(|(name, setting)| (name, (setting.value, setting.span)))
+            .collect())
+    }
+
+    /// The scope in which one call of `module` can use all of its variables.
+    fn early_scope(
+        &mut self,
+        module: &Arc<Module>,
+        path: &str,
+        caller: &Caller<'_>,
+    ) -> SharedScope {
+        let inputs = match caller {
+            Caller::Operator => return self.project_scope(module),
+            Caller::Specification => EarlyInputs::Unknown,
+            Caller::Module { early, call, .. } => {
+                EarlyInputs::Call(Rc::clone(early), Arc::clone(call))
+            }
+        };
+        let scope = ConstantScope::early(module.clone(), path, inputs);
+        Rc::new(RefCell::new(scope))
     }
 
     /// Reads the module at `place`, and follows its calls. `key` holds the names of the calls that
     /// lead to it. Returns `None` after an error, which has been reported.
     fn tree(&mut self, place: &ModuleLocation, key: &str, caller: Caller<'_>) -> Option<Arc<Tree>> {
-        let module = self.module(place)?;
+        let module = self.module(place, matches!(caller, Caller::Operator))?;
         let path = place.path.to_string_lossy().into_owned();
+        let early = self.early_scope(&module, &path, &caller);
         let given = self
             .given(&module, caller)
             .map_err(|errors| self.report(errors))
@@ -351,7 +400,10 @@ impl<'r, 'a> TreeWalk<'r, 'a> {
             } else {
                 format!("{key}.{name}")
             };
-            let origin = known.origin(call, &self.constants.evaluator);
+            // Terraform allows only constant variables here, and OpenTofu allows any.
+            let origin = known.origin(call, &self.constants.evaluator).or_else(|_| {
+                self.evaluate_early(&early, |scope, evaluator| scope.origin(call, evaluator))
+            });
             let Ok(origin) = origin.map_err(|error| self.report([error])) else {
                 continue;
             };
@@ -361,7 +413,12 @@ impl<'r, 'a> TreeWalk<'r, 'a> {
                 version: origin.version.as_deref(),
                 span: call.source.span,
             };
-            if let Some(child) = self.follow(place, &request, Caller::Module(&mut known, call)) {
+            let caller = Caller::Module {
+                constants: &mut known,
+                early: &early,
+                call,
+            };
+            if let Some(child) = self.follow(place, &request, caller) {
                 if !self.reader.options.skips_checks {
                     let errors = calls::check(&module, call, &child);
                     self.report(errors.into_iter().take(MAXIMUM_ERRORS));
@@ -376,25 +433,33 @@ impl<'r, 'a> TreeWalk<'r, 'a> {
         if !is_complete && !self.reader.options.skips_unreadable {
             return None;
         }
+        let protections = self.evaluate_protections(&module, &early);
+        let mut chosen_by = known.used();
+        chosen_by.extend(early.borrow().used());
         let tree = Tree {
             module,
             path,
             download: place.download.clone(),
             children,
             origins,
-            chosen_by: known.into_used(),
+            chosen_by,
+            protections,
             test: None,
         };
         self.report(refactoring::check(&tree).take(MAXIMUM_ERRORS));
         Some(tree.into())
     }
 
-    fn module(&mut self, place: &ModuleLocation) -> Option<Arc<Module>> {
+    fn module(&mut self, place: &ModuleLocation, is_project: bool) -> Option<Arc<Module>> {
         let key = (place.directory.clone(), place.download.clone());
         if let Some(known) = self.modules.get(&key) {
             return known.clone();
         }
-        let module = self.decode(place).map(Arc::new);
+        let mut module = self.decode(place);
+        if is_project && let Some(project) = &mut module {
+            self.evaluate_backend(project);
+        }
+        let module = module.map(Arc::new);
         self.modules.insert(key, module.clone());
         module
     }

@@ -16,6 +16,8 @@ pub enum BackendKind {
     Azure,
     /// A row in PostgreSQL.
     Postgres,
+    /// A document on a server, such as GitLab.
+    Http,
     /// One that pravo cannot read.
     Other(String),
 }
@@ -29,6 +31,7 @@ impl BackendKind {
             Self::Gcs,
             Self::Azure,
             Self::Postgres,
+            Self::Http,
         ]
         .into_iter()
         .find(|kind| kind.name() == name)
@@ -43,16 +46,17 @@ impl BackendKind {
             Self::Gcs => "gcs",
             Self::Azure => "azurerm",
             Self::Postgres => "pg",
+            Self::Http => "http",
             Self::Other(name) => name,
         }
     }
 
-    /// Whether pravo can take its lock.
-    pub fn can_be_synced(&self) -> bool {
-        matches!(self, Self::Local | Self::S3 | Self::Postgres)
+    /// Whether pravo can store files of its own next to Terraform's state.
+    pub fn stores_other_files(&self) -> bool {
+        !matches!(self, Self::Http | Self::Other(_))
     }
 
-    /// Whether pravo can read a state from this kind of backend.
+    /// Whether pravo can read, lock and write a state in this kind of backend.
     pub fn is_supported(&self) -> bool {
         !matches!(self, Self::Other(_))
     }

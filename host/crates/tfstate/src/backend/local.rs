@@ -134,15 +134,21 @@ impl LocalLock {
 
     /// Replaces the state with `text`, and makes a backup before the first write of this run.
     /// Returns `false`, and writes nothing, unless the lock is held and the state is still
-    /// `previous`.
-    pub(crate) fn replace(&self, previous: Option<&str>, text: &str) -> Result<bool, Failure> {
+    /// `previous`. The backup has the text `backup`, or else that of the state.
+    pub(crate) fn replace(
+        &self,
+        previous: Option<&str>,
+        text: &str,
+        backup: Option<&str>,
+    ) -> Result<bool, Failure> {
         let found = pravo_files::read_text(&self.path, MAX_BYTES).map_err(self.failed("read"))?;
         let held = self.file();
         if held.is_none() || found != previous.unwrap_or_default() {
             return Ok(false);
         }
         if !found.is_empty() && !self.has_backup.load(Ordering::Relaxed) {
-            self.back_up(&found).map_err(self.failed("back up"))?;
+            self.back_up(backup.unwrap_or(&found))
+                .map_err(self.failed("back up"))?;
         }
         self.has_backup.store(true, Ordering::Relaxed);
         let next = with_suffix(&self.path, NEXT);

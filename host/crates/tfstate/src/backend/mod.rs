@@ -1,6 +1,7 @@
 //! Terraform's backends. A `TfstateSource` fetches a state file, and a `TfstateTarget` locks and
 //! replaces it.
 
+mod decryption;
 pub(crate) mod kind;
 pub(crate) mod local;
 pub(crate) mod owner;
@@ -8,6 +9,7 @@ pub mod target;
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, Message, codes, message};
 use pravo_engine::Failure;
@@ -16,7 +18,9 @@ use pravo_state::{Logins, TerraformBackend};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
+use self::decryption::StoredEncryption;
 pub use self::kind::BackendKind;
+use super::cipher::StateCipher;
 use super::format::MAX_BYTES;
 
 /// The name of a local state, and of the file in which `terraform init` saves the backend.
@@ -32,8 +36,13 @@ pub struct Backend {
     pub settings: Map<String, Json>,
 }
 
-/// The state of one workspace.
-pub enum TfstateSource {
+/// The state of one workspace, in plain text even if it is stored encrypted.
+pub struct TfstateSource {
+    location: TfstateLocation,
+    encryption: StoredEncryption,
+}
+
+enum TfstateLocation {
     /// `written` is relative to the root, unless it is absolute.
     Local {
         /// The path as the settings spell it, for messages.
@@ -90,23 +99,29 @@ impl Backend {
         scope: impl FnOnce() -> Scope,
         logins: &Logins,
         environment: &Environment,
+        cipher: Arc<StateCipher>,
     ) -> Result<TfstateSource, Diagnostic> {
-        let source = match &self.kind {
+        let location = match &self.kind {
             _ if !is_workspace(workspace) => {
                 Err(format!("{workspace:?} is not the name of a workspace"))
             }
-            BackendKind::Local => self
-                .local_path(workspace)
-                .map(|written| TfstateSource::Local {
-                    path: root.join(&written),
-                    written,
-                    scope: scope(),
-                }),
+            BackendKind::Local => {
+                self.local_path(workspace)
+                    .map(|written| TfstateLocation::Local {
+                        path: root.join(&written),
+                        written,
+                        scope: scope(),
+                    })
+            }
             kind => {
                 TerraformBackend::new(kind.name(), &self.settings, workspace, logins, environment)
-                    .map(TfstateSource::Remote)
+                    .map(TfstateLocation::Remote)
             }
         };
+        let source = location.map(|location| TfstateSource {
+            location,
+            encryption: StoredEncryption::new(cipher),
+        });
         source.map_err(|why| {
             Diagnostic::error(
                 "tfstate.backend",
@@ -149,39 +164,60 @@ fn is_workspace(name: &str) -> bool {
 impl TfstateSource {
     /// The connection to the backend, unless the state is a local file.
     pub fn remote(&self) -> Option<&TerraformBackend> {
-        match self {
-            Self::Local { .. } => None,
-            Self::Remote(backend) => Some(backend),
+        match &self.location {
+            TfstateLocation::Local { .. } => None,
+            TfstateLocation::Remote(backend) => Some(backend),
         }
+    }
+
+    /// The path of a local state, which need not exist.
+    pub fn local_path(&self) -> Option<&Path> {
+        match &self.location {
+            TfstateLocation::Local { path, .. } => Some(path),
+            TfstateLocation::Remote(_) => None,
+        }
+    }
+
+    /// The path of a local state as the settings spell it.
+    pub fn written_path(&self) -> Option<&Path> {
+        match &self.location {
+            TfstateLocation::Local { written, .. } => Some(written),
+            TfstateLocation::Remote(_) => None,
+        }
+    }
+
+    /// Whether the state was last read with a `fallback` of the `encryption` block.
+    pub fn has_outdated_encryption(&self) -> bool {
+        self.encryption.is_outdated()
     }
 
     /// Where the state is, for messages.
     pub fn place(&self) -> String {
-        match self {
-            Self::Local { written, .. } => written.display().to_string(),
-            Self::Remote(backend) => backend.place().to_owned(),
+        match &self.location {
+            TfstateLocation::Local { written, .. } => written.display().to_string(),
+            TfstateLocation::Remote(backend) => backend.place().to_owned(),
         }
     }
 
     /// Whether this is a local state whose directory exists. For Terraform, so does its workspace
     /// then.
     pub fn has_directory(&self) -> bool {
-        matches!(self, Self::Local { path, .. } if path.parent().is_some_and(Path::is_dir))
+        matches!(&self.location, TfstateLocation::Local { path, .. } if path.parent().is_some_and(Path::is_dir))
     }
 
     /// The real path of a local state that exists.
     pub fn file(&self) -> Option<PathBuf> {
-        match self {
-            Self::Local { path, .. } => path.canonicalize().ok(),
-            Self::Remote(_) => None,
+        match &self.location {
+            TfstateLocation::Local { path, .. } => path.canonicalize().ok(),
+            TfstateLocation::Remote(_) => None,
         }
     }
 
     /// The other workspaces of the backend. This one must not be the default.
     pub fn other_workspaces(&self) -> Result<Vec<String>, Failure> {
-        Ok(match self {
-            Self::Remote(remote) => remote.workspaces()?.into_iter().collect(),
-            Self::Local { path, .. } => {
+        Ok(match &self.location {
+            TfstateLocation::Remote(remote) => remote.workspaces()?.into_iter().collect(),
+            TfstateLocation::Local { path, .. } => {
                 let entries = path
                     .ancestors()
                     .nth(2)
@@ -216,31 +252,32 @@ impl TfstateSource {
     pub fn find(&self) -> Result<Option<String>, Failure> {
         let place = self.place();
         let unreadable = |error| file_failure("read", place.as_ref(), &error);
-        let bytes = match self {
-            Self::Local { path, scope, .. } => match scope.read_bytes(path, MAX_BYTES) {
+        let bytes = match &self.location {
+            TfstateLocation::Local { path, scope, .. } => match scope.read_bytes(path, MAX_BYTES) {
                 Err(error) if error.kind() == ErrorKind::NotFound => None,
                 read => Some(read.map_err(unreadable)?),
             },
-            Self::Remote(backend) => backend.state()?,
+            TfstateLocation::Remote(backend) => backend.state()?,
         };
-        bytes
-            .filter(|bytes| !bytes.is_empty())
-            .map(|bytes| pravo_files::decode_text(bytes).map_err(unreadable))
-            .transpose()
+        let Some(bytes) = bytes.filter(|bytes| !bytes.is_empty()) else {
+            return Ok(None);
+        };
+        let stored = pravo_files::decode_text(bytes).map_err(unreadable)?;
+        self.encryption.read(stored, &place).map(Some)
     }
 
     /// The name of the owner file, for messages.
     pub fn owner_name(&self) -> String {
-        match self {
-            Self::Local { written, .. } => owner_path(written).display().to_string(),
-            Self::Remote(backend) => backend.owner_name(),
+        match &self.location {
+            TfstateLocation::Local { written, .. } => owner_path(written).display().to_string(),
+            TfstateLocation::Remote(backend) => backend.owner_name(),
         }
     }
 
     /// Fetches the contents of the owner file, if there is one.
     pub fn owner(&self) -> Result<Option<Vec<u8>>, Failure> {
-        match self {
-            Self::Local {
+        match &self.location {
+            TfstateLocation::Local {
                 written,
                 path,
                 scope,
@@ -250,29 +287,29 @@ impl TfstateSource {
                     .map(Some)
                     .map_err(|error| file_failure("read", &owner_path(written), &error)),
             },
-            Self::Remote(backend) => Ok(backend.owner()?),
+            TfstateLocation::Remote(backend) => Ok(backend.owner()?),
         }
     }
 
     /// Writes the owner file.
     pub fn set_owner(&self, text: String) -> Result<(), Failure> {
-        match self {
-            Self::Local { written, path, .. } => {
+        match &self.location {
+            TfstateLocation::Local { written, path, .. } => {
                 pravo_files::replace(&owner_path(path), text.as_bytes())
                     .map_err(|error| file_failure("write", &owner_path(written), &error))
             }
-            Self::Remote(backend) => Ok(backend.set_owner(text)?),
+            TfstateLocation::Remote(backend) => Ok(backend.set_owner(text)?),
         }
     }
 
     /// Describes who holds Terraform's lock, if anybody does.
     pub fn lock_holder(&self) -> Result<Option<String>, Failure> {
-        match self {
-            Self::Local { path, scope, .. } => Ok(scope
+        match &self.location {
+            TfstateLocation::Local { path, scope, .. } => Ok(scope
                 .read_bytes(&lock_info_path(path), MAX_LOCK_BYTES)
                 .ok()
                 .map(|description| TerraformBackend::describe_lock(&description))),
-            Self::Remote(backend) => Ok(backend.lock_holder()?),
+            TfstateLocation::Remote(backend) => Ok(backend.lock_holder()?),
         }
     }
 }

@@ -25,6 +25,9 @@ pub struct OwnerFile {
     /// Whether pravo keeps Terraform's state current.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub synced: bool,
+    /// Whether each checkout keeps its own state, because the bucket has no conditional writes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub local_history: bool,
 }
 
 impl OwnerFile {
@@ -36,6 +39,7 @@ impl OwnerFile {
             place: state.place().to_string(),
             exported: None,
             synced: false,
+            local_history: false,
         }
     }
 
@@ -48,6 +52,7 @@ impl OwnerFile {
             place: format!("an unknown place ({} is malformed)", source.owner_name()),
             exported: None,
             synced: false,
+            local_history: false,
         };
         let owner = source
             .owner()?
@@ -91,6 +96,10 @@ mod tests {
             ),
             (
                 include_str!("../../../../../tests/fixtures/format-1-synced.pravo-owner"),
+                (None, true),
+            ),
+            (
+                include_str!("../../../../../tests/fixtures/format-1-local.pravo-owner"),
                 (None, true),
             ),
         ] {

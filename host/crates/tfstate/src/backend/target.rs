@@ -1,15 +1,15 @@
 //! A Terraform state that pravo may lock and replace, in a file or in a remote backend.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use pravo_diag::{Diagnostic, Message, Subcommand, message};
 use pravo_engine::Failure;
 use pravo_files::Environment;
-use pravo_state::TerraformLock;
+use pravo_state::{LockHolder, TerraformLock};
 use tokio::runtime::{Handle, RuntimeFlavor};
 
 use super::local::LocalLock;
-use super::{Backend, TfstateSource};
+use super::{Backend, TfstateLocation, TfstateSource};
 
 /// The code of the errors and warnings about keeping Terraform's state current.
 pub const CODE: &str = "tfstate.sync";
@@ -21,6 +21,8 @@ pub struct TfstateTarget {
     /// Reads the state.
     pub source: TfstateSource,
     lock: Lock,
+    /// Where the copies of a remote state go if its backend has no place for them.
+    local_copies: Option<LocalLock>,
 }
 
 enum Lock {
@@ -29,47 +31,48 @@ enum Lock {
 }
 
 impl TfstateTarget {
-    /// Prepares to lock and write the state that `open` finds in `backend`. `state` is the ID of
-    /// pravo's state, which identifies the lock's holder. Nothing is locked yet.
+    /// Prepares to lock and write the state that `open` finds in `backend`. Nothing is locked yet.
     pub fn open(
         backend: Backend,
         open: impl FnOnce(&Backend) -> Result<TfstateSource, Diagnostic>,
-        state: &str,
+        holder: LockHolder<'_>,
         environment: &Environment,
     ) -> Result<Self, Failure> {
-        let unsupported = || {
-            refusal(
+        if !backend.is_supported() {
+            return Err(refusal(
                 &format!(
                     "it cannot take the lock of the backend {}",
                     backend.kind.name().escape_debug()
                 ),
                 message!(
-                    "this works with the backends local, s3 and pg; {} writes a state for {}",
+                    "this works with the backends local, s3, gcs, azurerm, http and pg; {} writes a \
+                     state for {}",
                     Subcommand::StateExportTfstate,
                     Message::verbatim("terraform state push")
                 ),
-            )
-        };
-        if !backend.kind.can_be_synced() {
-            return Err(unsupported());
+            ));
         }
         let source = open(&backend).map_err(Failure::of)?;
-        let lock = match &source {
-            TfstateSource::Local { written, path, .. } => {
-                let description = TerraformLock::description(state, &source.place(), environment)?;
+        let lock = match &source.location {
+            TfstateLocation::Local { written, path, .. } => {
+                let description = TerraformLock::description(holder, &source.place(), environment)?;
                 Lock::Local(LocalLock::new(path, written, description))
             }
-            TfstateSource::Remote(remote) => Lock::Remote(
-                remote
-                    .lock_for(state, environment)?
-                    .ok_or_else(unsupported)?,
-            ),
+            TfstateLocation::Remote(remote) => Lock::Remote(remote.lock_for(holder, environment)?),
         };
         Ok(Self {
             backend,
             source,
             lock,
+            local_copies: None,
         })
+    }
+
+    /// Keeps the copies in files whose names start with `shown`, which is relative to `root`.
+    #[must_use]
+    pub fn with_local_copies(mut self, root: &Path, shown: &Path) -> Self {
+        self.local_copies = Some(LocalLock::new(&root.join(shown), shown, String::new()));
+        self
     }
 
     /// Takes Terraform's lock, or confirms that it is still held.
@@ -109,11 +112,21 @@ impl TfstateTarget {
     /// Replaces the state with `text`. Fails, and writes nothing, unless the state is still
     /// `previous`.
     pub fn replace(&self, previous: Option<String>, text: String) -> Result<(), Failure> {
+        let encryption = &self.source.encryption;
+        // The backup must not be the one file that stays in plain text.
+        let backup = match &previous {
+            Some(previous) if encryption.is_outdated() => Some(encryption.encrypt(previous)?),
+            _ => None,
+        };
+        let previous = previous.map(|previous| encryption.stored_form(previous));
+        let stored = encryption.encrypt(&text)?;
+
         let is_replaced = match &self.lock {
-            Lock::Local(lock) => lock.replace(previous.as_deref(), &text)?,
-            Lock::Remote(lock) => blocking(|| lock.replace_state(previous, text))?,
+            Lock::Local(lock) => lock.replace(previous.as_deref(), &stored, backup.as_deref())?,
+            Lock::Remote(lock) => blocking(|| lock.replace_state(previous, stored.clone()))?,
         };
         if is_replaced {
+            encryption.note_write(text, stored);
             return Ok(());
         }
         Err(refusal(
@@ -140,31 +153,52 @@ impl TfstateTarget {
         suffix: String,
         text: String,
     ) -> Result<(String, Option<PathBuf>), Failure> {
-        match &self.lock {
-            Lock::Local(lock) => {
-                let (path, name) = lock.keep_copy(&suffix, &text)?;
+        let text = self.source.encryption.encrypt(&text)?;
+        match (&self.local_copies, &self.lock) {
+            (Some(files), _) | (None, Lock::Local(files)) => {
+                let (path, name) = files.keep_copy(&suffix, &text)?;
                 Ok((name, Some(path)))
             }
-            Lock::Remote(lock) => Ok((blocking(|| lock.keep_copy(suffix, text))?, None)),
+            (None, Lock::Remote(lock)) => Ok((blocking(|| lock.keep_copy(suffix, text))?, None)),
         }
     }
 
-    /// The copies whose suffixes begin with `start`, and the backup of a local state. Each is
-    /// returned as its suffix and its text.
-    pub fn copies(&self, start: &'static str) -> Result<Vec<(String, String)>, Failure> {
-        match &self.lock {
-            Lock::Local(lock) => lock.copies(start),
-            Lock::Remote(lock) => Ok(blocking(|| lock.copies(start))?),
-        }
+    /// The copies whose suffixes begin with `start`, and the backup of a local state. Those that
+    /// have an earlier passphrase are left out.
+    pub fn copies(&self, start: &'static str) -> Result<Vec<TfstateCopy>, Failure> {
+        let stored = match (&self.local_copies, &self.lock) {
+            (Some(files), _) | (None, Lock::Local(files)) => files.copies(start)?,
+            (None, Lock::Remote(lock)) => blocking(|| lock.copies(start))?,
+        };
+        let readable = stored.into_iter().filter_map(|(suffix, stored)| {
+            let decrypted = self.source.encryption.read_copy(stored)?;
+            Some(TfstateCopy {
+                suffix,
+                text: decrypted.text,
+                has_outdated_encryption: !decrypted.is_current,
+            })
+        });
+        Ok(readable.collect())
     }
 
     /// Overwrites one of the [copies](Self::copies).
-    pub fn replace_copy(&self, suffix: String, text: String) -> Result<(), Failure> {
-        match &self.lock {
-            Lock::Local(lock) => lock.replace_copy(&suffix, &text),
-            Lock::Remote(lock) => Ok(blocking(|| lock.replace_copy(suffix, text))?),
+    pub fn replace_copy(&self, suffix: String, text: &str) -> Result<(), Failure> {
+        let text = self.source.encryption.encrypt(text)?;
+        match (&self.local_copies, &self.lock) {
+            (Some(files), _) | (None, Lock::Local(files)) => files.replace_copy(&suffix, &text),
+            (None, Lock::Remote(lock)) => Ok(blocking(|| lock.replace_copy(suffix, text))?),
         }
     }
+}
+
+/// An earlier version of a state that is stored next to it.
+pub struct TfstateCopy {
+    /// What follows the state's name in that of the copy.
+    pub suffix: String,
+    /// The state, in plain text.
+    pub text: String,
+    /// Whether it is stored in another way than the `encryption` block now asks for.
+    pub has_outdated_encryption: bool,
 }
 
 /// The failure that says why Terraform's state cannot be kept current.

@@ -285,6 +285,7 @@ mod tests {
             children: Default::default(),
             origins: Default::default(),
             chosen_by: Default::default(),
+            protections: Default::default(),
         }
     }
 

@@ -46,7 +46,7 @@ use pravo_model::settings::StateSettings;
 use pravo_registry::LockFile;
 use pravo_specification::Root;
 use pravo_specification::load::{Overlay, Reader};
-use pravo_state::{Logins, State};
+use pravo_state::{Logins, State, TerraformAccess};
 use pravo_tfstate::{Backend, TerraformAddresses, TfstateSource};
 
 use self::backend::adjacent::AdjacentStore;
@@ -78,6 +78,7 @@ pub struct Loader {
     pub(crate) pattern: PatternMembership,
     pub(crate) services: RunServices,
     state_names: backend::workspace_states::ChosenStateNames,
+    encryptions: encryption::KnownEncryptions,
 }
 
 impl Loader {
@@ -104,6 +105,7 @@ impl Loader {
             pattern: PatternMembership::default(),
             services: RunServices::default(),
             state_names: Default::default(),
+            encryptions: Default::default(),
         })
     }
 
@@ -118,6 +120,15 @@ impl Loader {
     #[must_use]
     pub fn in_place_of_opentofu(mut self, is_opentofu: bool) -> Self {
         self.terraform.is_opentofu = is_opentofu;
+        self
+    }
+
+    /// Takes the backend as the last `init` has saved it, even if its settings use variables that
+    /// now have other values. That is for finding the state of a saved plan, whose variables are
+    /// not known yet.
+    #[must_use]
+    pub fn ignoring_backend_variables(mut self) -> Self {
+        self.terraform.ignores_backend_variables = true;
         self
     }
 
@@ -209,6 +220,13 @@ impl Loader {
     #[must_use]
     pub fn with_parameters(self, parameters: Parameters) -> Self {
         Self { parameters, ..self }
+    }
+
+    /// Sets the values of `-var` and `-var-file`.
+    #[must_use]
+    pub fn with_variables(mut self, variables: Vec<crate::VariableOption>) -> Self {
+        self.parameters.variables = variables;
+        self
     }
 
     /// Accepts the tags of these policies, besides those of the root and its own policies.
@@ -432,13 +450,17 @@ impl Loader {
                 .filter(|backend| backend.holds(settings, self.environment()))
                 .cloned()
         };
+        let encryption = self.encryption()?;
         let source = backend
             .map(|backend| self.open_backend(&backend, workspaces::DEFAULT))
             .transpose()
             .map_err(Error::of)?;
         Ok(State::with_backend(
             settings,
-            source.as_ref().and_then(TfstateSource::remote),
+            TerraformAccess {
+                backend: source.as_ref().and_then(TfstateSource::remote),
+                passphrases: encryption.store.as_ref(),
+            },
             &self.services.logins(),
             self.directory(),
             operator,

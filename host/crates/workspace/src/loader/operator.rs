@@ -79,7 +79,7 @@ impl Operator for StateOperator {
     }
 
     fn allow_plain_text(&self, state: &dyn StateStore) -> Result<(), StateError> {
-        super::encryption::allow_plain_text(&self.loader, Some(state))
+        super::encryption::allow_plain_text(&self.loader, state)
     }
 
     /// Sleeps before the next attempt to lock the state, and returns whether to try again. The

@@ -44,6 +44,8 @@ pub(crate) struct TerraformInvocation {
     pub(crate) addresses: Option<&'static TerraformAddresses>,
     /// Whether pravo runs under the name `tofu`.
     pub(crate) is_opentofu: bool,
+    /// See [`Loader::ignoring_backend_variables`](super::Loader::ignoring_backend_variables).
+    pub(crate) ignores_backend_variables: bool,
 }
 
 /// The place of a root in a command that runs in several roots.

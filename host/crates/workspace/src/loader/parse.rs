@@ -55,6 +55,7 @@ impl Loader {
                 load(self.reader()?)
             };
         };
+        self.note_encryption_of(&root);
         let name = match root.stage() {
             Some(stage) => stage_as_workspace(stage, selection?.as_ref())?,
             None => workspace_for(self, tree.module.backend.as_ref())?,

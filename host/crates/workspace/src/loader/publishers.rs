@@ -16,6 +16,7 @@ use pravo_tfstate::{Backend, BackendKind};
 use serde_json::Value as Json;
 use url::Url;
 
+use super::backend::local_history;
 use super::context::RootContext;
 use crate::base::outdated_outputs::OutputKind;
 use crate::loader::backend::adjacent::AdjacentStore;
@@ -138,6 +139,7 @@ impl StateIdentity {
                 let table = backend.adjacent_name(environment).ok()?;
                 format!("postgres://{database}/{schema}.{table}/{workspace}")
             }
+            BackendKind::Http => local_history::http_address(backend, environment)?,
             BackendKind::Other(_) => return None,
         };
         Some(Self::Terraform(location))

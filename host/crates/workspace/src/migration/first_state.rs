@@ -52,7 +52,7 @@ impl UnfollowedBackend {
             return Ok(None);
         }
         let root = loader.parse_for_settings()?;
-        let Some(block) = declared(&root).filter(Backend::is_supported) else {
+        let Some(block) = declared(&root).filter(|block| block.kind.stores_other_files()) else {
             return Ok(None);
         };
         let settings = loader.written_settings(&root)?.state;

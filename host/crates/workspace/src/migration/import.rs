@@ -6,9 +6,11 @@ use pravo_model::Address;
 use pravo_model::specification::Kind;
 use pravo_model::state::{StateCommand, StateStore as _, StateView, TransactionRecord};
 use pravo_terraform::inventory::Inventory;
+use pravo_tfstate::document::TfstateDocument;
 use pravo_tfstate::{Fetched, Tfstate, TfstateVersion, check_lock};
 
 use super::admission::{ImportAdmission, admit_import};
+use super::later_import::LaterImport;
 use super::syncing::catch_up;
 use crate::base::advice::let_terraform_fetch;
 use crate::base::store::{commit_annotated, entry};
@@ -16,6 +18,8 @@ use crate::loader::backend::backend_of;
 use crate::loader::backend::binding::BackendBinding;
 use crate::loader::gitignore::refuse_state_in_git;
 use crate::state_check::{self, ImportKind, OnLoss, acceptance};
+use crate::sync::base::SyncBase;
+use crate::sync::merge::Relation;
 use crate::sync::{SyncSetting, Syncer};
 use crate::{Error, Workspace};
 
@@ -37,8 +41,8 @@ pub struct Imported {
     pub sources: SourceMap,
 }
 
-/// Imports the objects of `tfstate` into pravo's state, in one transaction. `fetched` says
-/// which backend it came from, and is `None` for a state from a file.
+/// Imports the objects of `tfstate` into pravo's state, in one transaction. `text` is the
+/// file that it was parsed from. `fetched` says which backend it came from, and is `None` for a state from a file.
 ///
 /// The admission is decided under the lock, and says whether records are only added, are merged
 /// with a later version, or have merely moved to another backend. In a Terraform project, any
@@ -47,6 +51,7 @@ pub struct Imported {
 pub async fn import_tfstate(
     workspace: &Workspace,
     tfstate: &Tfstate,
+    text: &str,
     fetched: Option<&Fetched>,
 ) -> Result<Imported, Error> {
     workspace.loader.trust().allow_state_changes()?;
@@ -105,21 +110,38 @@ pub async fn import_tfstate(
         .map(|tree| tfstate.providers(tree));
     let (front_end, inventory) = workspace.loaded.code().with_inventory();
     let engine = workspace.quiet_engine(&front_end);
-    let migration = match (&providers, kind) {
+    let (mut migration, base) = match (&providers, kind) {
         (None, _) | (_, ImportKind::Add) => {
-            engine
-                .migrate(&*workspace.view()?, records, providers.as_ref())
-                .await
+            let view = workspace.view()?;
+            let migration = engine.migrate(&*view, records, providers.as_ref()).await;
+            let migration = migration.map_err(|failure| workspace.loaded.with_sources(failure))?;
+
+            // A file without a lineage cannot be caught up with, and so needs no base.
+            let converted = migration
+                .converted
+                .iter()
+                .map(|(address, record)| (address, record));
+            let base = match providers.as_ref().map(|_| resources_of(text)) {
+                Some(Ok(document)) => Some(SyncBase::of_import(&document, converted, &*view)?),
+                _ => None,
+            };
+            (migration, base)
         }
         (Some(providers), _) => {
-            let was_exported = kind == ImportKind::CatchUp { was_exported: true };
-            engine
-                .catch_up(&*workspace.view()?, records, providers, was_exported)
-                .await
+            let import = LaterImport {
+                tfstate,
+                document: &resources_of(text)?,
+                providers,
+                relation: match kind {
+                    ImportKind::CatchUp { was_exported: true } => Relation::Exported,
+                    _ => Relation::Imported,
+                },
+            };
+            let (migration, base) = import.merge(workspace, &engine).await?;
+            (migration, Some(base))
         }
     };
 
-    let mut migration = migration.map_err(|failure| workspace.loaded.with_sources(failure))?;
     let inventory = inventory.take();
     let records = tfstate.withhold_kept(&mut migration, inventory.unset_variables.is_empty());
     let Migration {
@@ -127,7 +149,6 @@ pub async fn import_tfstate(
         fates,
         undeclared,
         forgotten,
-        baseline,
         locations,
         diagnostics,
         sources,
@@ -177,8 +198,11 @@ pub async fn import_tfstate(
             .diagnostics
             .extend(undeclared_warning(&undeclared, &inventory));
         result.diagnostics.extend(warning);
-        if !changes.is_empty() || !annotations.is_empty() {
-            annotations.extend(baseline);
+        // A synced state keeps the base of its last pull.
+        if (!changes.is_empty() || !annotations.is_empty())
+            && SyncSetting::read(&*workspace.view()?)?.is_none()
+        {
+            annotations.extend(base.iter().flat_map(SyncBase::import_annotations));
         }
         let is_newer = TfstateVersion::annotation(tfstate, &*workspace.view()?)?
             .is_some_and(|origin| annotations.contains(&origin))
@@ -204,6 +228,16 @@ pub async fn import_tfstate(
         check.accept();
     }
     Ok(result)
+}
+
+/// The entries of a Terraform state's resources, without those of its data sources.
+fn resources_of(text: &str) -> Result<TfstateDocument, Error> {
+    let mut document = TfstateDocument::parse(text).map_err(|why| {
+        let summary = format!("nothing was imported, because the state cannot be read: {why}");
+        Error::message("tfstate.malformed", summary)
+    })?;
+    document.entries.retain(|_, entry| entry.is_managed());
+    Ok(document)
 }
 
 /// Fetches the state of the selected workspace. `options` are the values of `-backend-config`.

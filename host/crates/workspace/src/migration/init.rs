@@ -10,7 +10,9 @@ use super::relocation::{migrate, reopen};
 use crate::base::advice::link_as_terraform;
 use crate::base::blocking::blocking;
 use crate::loader::backend::adjacent::AdjacentStore;
-use crate::loader::backend::init_file::{InitFile, backend_block, initialised_backend};
+use crate::loader::backend::init_file::{
+    InitFile, backend_block, complete_backend_block, initialised_backend,
+};
 use crate::loader::backend::workspace_states::WorkspaceNames;
 use crate::loader::backend::{agreed, completed};
 use crate::loader::context::RootContext;
@@ -59,7 +61,8 @@ pub async fn init_backend(
         loader.in_workspace(None)?.reader()?.backend()?;
     }
 
-    let block = backend_block(loader)?;
+    let block = complete_backend_block(loader)?;
+    loader.encryption()?;
     let last = InitFile::read(&loader.context)?;
     let backend = match change {
         _ if !options.is_empty() => completed(block.clone(), options, &loader.context)?,
@@ -89,7 +92,7 @@ pub async fn init_backend(
     if change == BackendChange::Migrate && !is_same {
         syncs |= migrate(loader, last.backend(), &backend, syncs).await?;
     }
-    if syncs && backend.kind.can_be_synced() {
+    if syncs && backend.kind.is_supported() {
         reopen(loader, &backend).await?;
         if requested.is_none() {
             sync::record_choice(loader, true)?;
@@ -108,7 +111,8 @@ pub async fn init_backend(
 /// If the block now names another state.
 pub async fn follow_edited_backend(loader: &Loader) -> Result<(), Error> {
     // The rest of `init` reports a file that cannot be read.
-    let (Ok(Some(followed)), Ok(Some(block))) = (loader.followed_backend(), backend_block(loader))
+    let (Ok(Some(followed)), Ok(Some(block))) =
+        (loader.followed_backend(), complete_backend_block(loader))
     else {
         return Ok(());
     };
@@ -195,6 +199,9 @@ fn check_tfstate(loader: &Loader, imports: bool) -> Result<TfstateStatus, Error>
     };
 
     let is_synced = Syncer::active(&state).is_some();
+    if let Some(syncer) = Syncer::active(&state) {
+        syncer.prepare_local_history()?;
+    }
     let problem = match Syncer::of(&state).and_then(|syncer| syncer.problem()) {
         problem if is_synced => problem,
         Some(error) => return Err(error),

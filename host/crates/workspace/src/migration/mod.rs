@@ -7,6 +7,7 @@
 //! | Question | Module |
 //! |---|---|
 //! | How is a state fetched and imported, and when may it be? | `import`, `admission` |
+//! | How does a later import merge the two states? | `later_import`, `import_base` |
 //! | How is a state written for Terraform? | `export` |
 //! | What is shown of a state or a plan in Terraform's formats? | `listing` |
 //! | How does pravo's state get next to Terraform's? | `share` |
@@ -19,7 +20,9 @@ mod admission;
 mod export;
 mod first_state;
 mod import;
+mod import_base;
 mod init;
+mod later_import;
 mod listing;
 mod relocation;
 mod retire;

@@ -6,19 +6,19 @@
 use pravo_diag::Diagnostic;
 use pravo_model::settings::StateSettings;
 use pravo_model::state::{AnnotationKey, StateStore as _};
-use pravo_state::State;
+use pravo_state::{LockHolder, State};
 use pravo_tfstate::document::TfstateDocument;
 use pravo_tfstate::target::TfstateTarget;
-use pravo_tfstate::{Backend, OwnerFile, Tfstate, TfstateVersion};
+use pravo_tfstate::{Backend, BackendKind, OwnerFile, Tfstate, TfstateVersion};
 
 use super::init::place_of;
 use crate::base::blocking::blocking;
 use crate::base::store::{commit_annotated, entry};
-use crate::loader::encryption::allow_plain_text;
+use crate::loader::backend::local_history;
 use crate::parameters::workspaces;
 use crate::root::workspaces::{current_workspace, workspace_names};
 use crate::state_check::unimported;
-use crate::sync::{SyncSetting, is_cache, share_an_object};
+use crate::sync::{self, SyncSetting, is_cache, share_an_object};
 use crate::{Error, Loader};
 
 const MIGRATE: &str = "init -migrate-state";
@@ -41,6 +41,12 @@ pub(super) async fn migrate(
 ) -> Result<bool, Error> {
     let empties_old = old.is_none();
     let old = &old.unwrap_or_default();
+    if [old, new]
+        .iter()
+        .any(|backend| backend.kind == BackendKind::Http)
+    {
+        local_history::create_directory(loader)?;
+    }
     let state =
         |backend, name: &str| loader.adjacent_state(backend, name, StateSettings::default());
 
@@ -67,12 +73,14 @@ pub(super) async fn migrate(
 
         let view = source.view()?;
         let mut must_move = view.last_transaction()?.is_some();
-        let can_sync = old.kind.can_be_synced() && new.kind.can_be_synced();
+        let can_sync = old.kind.is_supported() && new.kind.is_supported();
         let is_occupied =
             if SyncSetting::read(&*view)?.is_some() || (!must_move && syncs && can_sync) {
                 // With the state's own ID, these locks would replace that of a running apply.
                 let id = format!("{} (moving)", view.project_id());
-                let open = |backend: &Backend| loader.open_target(backend.clone(), &name, &id);
+                let open = |backend: &Backend| {
+                    loader.open_target(backend.clone(), &name, LockHolder::SharedState(&id))
+                };
                 let ends = MoveEnds {
                     old: open(old)?,
                     new: open(new)?,
@@ -99,6 +107,8 @@ pub(super) async fn migrate(
                     must_move = is_free && !matches!(destination, Destination::NothingToMove);
                 }
                 (must_move && !is_free) || matches!(destination, Destination::Occupied)
+            } else if new.kind == BackendKind::Http {
+                return Err(sync::http_needs_syncing());
             } else if let Some(error) = unimported(loader, old, &name, &source)? {
                 return Err(Error::of(error.with_help(
                     "nothing was moved; import a state before you change its backend",
@@ -125,7 +135,6 @@ pub(super) async fn migrate(
     }
 
     for ends in &copies {
-        allow_plain_text(loader, None)?;
         let copied = copy(ends, empties_old);
         let still_locked: Vec<_> = [&ends.old, &ends.new]
             .into_iter()

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use pravo_diag::{Diagnostic, Flag, Subcommand, message};
 use pravo_model::specification::Kind;
 use pravo_model::state::{Annotation, AnnotationKey, StateCommand, StateLock, StateStore as _};
-use pravo_state::State;
+use pravo_state::{LockHolder, State};
 use pravo_tfstate::target::CODE;
 
 use super::Imported;
@@ -30,7 +30,7 @@ pub fn is_sync_requested(loader: &Loader) -> Result<bool, Error> {
         return Ok(false);
     }
     let kind = initialised_backend(loader)?.kind;
-    if !kind.can_be_synced() {
+    if !kind.is_supported() {
         let summary = format!(
             "the backend {} cannot be synced, so Terraform will not see what pravo applies",
             kind.name().escape_debug()
@@ -38,11 +38,11 @@ pub fn is_sync_requested(loader: &Loader) -> Result<bool, Error> {
         loader.warn(&[Diagnostic::warning(CODE, summary).with_help(message!(
             "unset PRAVO_SYNC_TFSTATE, run {}, import any existing state with init \
              -migrate-state, and apply with only one of the two programs; syncing needs the \
-             backend local, s3 or pg",
+             backend local, s3, gcs, azurerm, http or pg",
             Subcommand::StateSyncTfstate.with_flag(Flag::Off)
         ))]);
     }
-    Ok(kind.can_be_synced() && sync::variable(&loader.context)?.is_some())
+    Ok(kind.is_supported() && sync::variable(&loader.context)?.is_some())
 }
 
 /// Writes what Terraform's state lacks, and turns syncing on. Returns its place and its serial.
@@ -129,9 +129,8 @@ pub fn force_unlock_tfstate(loader: &Loader, id: &str) -> Result<Option<bool>, E
     let project = RootWithState::open(loader)?;
     let view = project.state.view()?;
     let (backend, _) = project.check().bound_backend(&*view)?;
-    Ok(loader
-        .open_target(backend, project.root.workspace(), &view.project_id())?
-        .force_unlock(id)?)
+    let target = loader.open_target(backend, project.root.workspace(), LockHolder::Checkout)?;
+    Ok(target.force_unlock(id)?)
 }
 
 /// Stops writing Terraform's state, and tells its readers. Returns whether the state was synced
@@ -140,8 +139,16 @@ pub async fn stop_syncing_tfstate(loader: &Loader) -> Result<bool, Error> {
     let own = loader.open_state()?;
     let state = own.writable()?;
     let is_synced = SyncSetting::read(&*state.view()?)?.is_some();
+    if sync::has_local_history(state) {
+        let summary =
+            "syncing cannot be turned off, because pravo's state is only in this checkout";
+        return Err(Error::of(Diagnostic::error(CODE, summary).with_help(
+            "to migrate to pravo, first name a shared store in $settings.state and apply; going \
+             back to Terraform needs no command",
+        )));
+    }
     if is_synced && let Some(syncer) = Syncer::of(state) {
-        let (lock, mut annotations) = match hand_back(&syncer, state) {
+        let (lock, handed_back) = match hand_back(&syncer, state) {
             Ok(handed) => handed,
             Err(error) if is_locked(&error) => return Err(error),
             // This has to work even if the backend is gone.
@@ -154,13 +161,12 @@ pub async fn stop_syncing_tfstate(loader: &Loader) -> Result<bool, Error> {
                 (state.stored()?.lock(COMMAND)?, Vec::new())
             }
         };
-        annotations.extend(
-            [
-                AnnotationKey::TerraformSync,
-                AnnotationKey::TerraformEntries,
-            ]
-            .map(|key| key.set(None)),
-        );
+        // If the states agree, their base takes the place of the one for syncing.
+        let mut annotations = vec![AnnotationKey::TerraformSync.set(None)];
+        if handed_back.is_empty() {
+            annotations.push(AnnotationKey::TerraformEntries.set(None));
+        }
+        annotations.extend(handed_back);
         commit_annotated(&*lock.write()?, Vec::new(), annotations, entry(COMMAND)).await?;
     }
     let file = InitFile::read(&loader.context)?;
@@ -176,7 +182,7 @@ pub async fn stop_syncing_tfstate(loader: &Loader) -> Result<bool, Error> {
 pub fn could_sync_tfstate(workspace: &Workspace) -> Result<bool, Error> {
     let view = workspace.view()?;
     let is_supported = BackendBinding::read(&*view)?.is_some_and(|binding| {
-        binding.status == BindingStatus::Confirmed && binding.backend.kind.can_be_synced()
+        binding.status == BindingStatus::Confirmed && binding.backend.kind.is_supported()
     });
     Ok(is_supported
         && workspace.settings().state.keys.is_empty()

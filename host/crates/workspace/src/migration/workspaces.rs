@@ -99,7 +99,7 @@ pub async fn delete_workspace(loader: &Loader, name: &str) -> Result<(), Error> 
         ));
     }
     match session {
-        Some(session) => Ok(session.target.delete()?),
+        Some(session) => session.delete(),
         None => {
             commit_annotated(
                 &*lock.write()?,

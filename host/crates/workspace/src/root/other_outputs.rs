@@ -303,7 +303,7 @@ impl TerraformState<'_> {
             BackendKind::S3 | BackendKind::Postgres => {
                 self.workspace != TerraformBackend::DEFAULT_WORKSPACE
             }
-            BackendKind::Local | BackendKind::Other(_) => false,
+            BackendKind::Local | BackendKind::Http | BackendKind::Other(_) => false,
         }
     }
 
@@ -314,7 +314,7 @@ impl TerraformState<'_> {
             self.loader
                 .adjacent_state(self.backend, self.workspace, settings.clone())
         };
-        let TfstateSource::Local { written, .. } = &self.source else {
+        let Some(written) = self.source.written_path() else {
             return vec![adjacent()];
         };
 

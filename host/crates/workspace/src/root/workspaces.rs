@@ -167,7 +167,7 @@ fn unfollowed_workspaces(loader: &Loader) -> Result<Vec<String>, Error> {
 /// Terraform's own list, if the project is synced. No store is opened, because that would take the
 /// right to read each workspace, and leave its secrets in the checkout's cache.
 fn synced_workspaces(loader: &Loader, backend: &Backend) -> Result<Option<Vec<String>>, Error> {
-    if !backend.kind.can_be_synced() {
+    if !backend.kind.is_supported() {
         return Ok(None);
     }
     let open = |name: &str| loader.open_backend(backend, name).map_err(Error::of);

@@ -73,7 +73,7 @@ pub(super) fn ways_to_start(root: &Root) -> Message {
     };
     let sync = match backend {
         None => message!("{SYNC} and run {}\n", Subcommand::Init),
-        Some(backend) if BackendKind::named(&backend.kind).can_be_synced() => {
+        Some(backend) if BackendKind::named(&backend.kind).is_supported() => {
             message!(
                 "{SYNC}, run {}, and then {}\n",
                 link_as_terraform(),

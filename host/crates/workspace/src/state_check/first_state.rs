@@ -16,7 +16,7 @@ impl StateCheck<'_> {
     /// Whether the variable or the lock file asks to sync the backend that the project declares.
     pub(crate) fn awaits_syncing(self) -> Result<bool, Error> {
         Ok(
-            declared(self.root).is_some_and(|backend| backend.kind.can_be_synced())
+            declared(self.root).is_some_and(|backend| backend.kind.is_supported())
                 && self.settings.state.keys.is_empty()
                 && sync::is_requested(&self.loader.context)? == Some(true),
         )
@@ -53,7 +53,7 @@ impl StateCheck<'_> {
         let pattern = &selected.pattern;
         let backend = declared(self.root).unwrap_or_default();
         let mut ways = Vec::new();
-        if backend.kind.can_be_synced() {
+        if backend.kind.is_supported() {
             ways.push(message!(
                 "to share that state with Terraform, set PRAVO_SYNC_TFSTATE=true and run {}",
                 Subcommand::Init.with_word(pattern)

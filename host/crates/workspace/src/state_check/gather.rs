@@ -19,7 +19,7 @@ use crate::base::blocking::blocking;
 use crate::loader::backend::binding::{BackendBinding, OtherBackend};
 use crate::loader::context::RootContext;
 use crate::parameters::workspaces::{DEFAULT, state_of};
-use crate::sync::{SyncSetting, Syncer, is_cache};
+use crate::sync::{SyncSetting, Syncer, has_local_history, is_cache};
 
 impl StateFacts {
     /// The facts that the state has about itself. All other facts keep their defaults.
@@ -95,6 +95,10 @@ impl StateCheck<'_> {
         known: &KnownStates,
     ) -> Result<StateFacts, Error> {
         let mut facts = StateFacts::of(view)?;
+        // It is normal for a local history to be missing or old.
+        if has_local_history(self.state) {
+            return Ok(facts);
+        }
         let accepted = Acceptance::read(view)?;
         for earlier in known.iter() {
             let seen = self.seen(earlier, accepted.as_ref(), view)?;

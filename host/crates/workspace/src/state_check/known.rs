@@ -202,7 +202,7 @@ impl KnownStates {
     ///
     /// The new entry replaces the one for the same place. It also replaces those with the same ID
     /// and stage, because that state has moved here and must not be reported as left behind.
-    /// Nothing is remembered for a pull request, and a failure to write the file is ignored.
+    /// Nothing is remembered for a pull request or a local history, and a failure to write the file is ignored.
     pub(super) fn remember(
         &mut self,
         settings: &StateSettings,
@@ -213,7 +213,7 @@ impl KnownStates {
         let Some(last) = view.last_transaction()? else {
             return Ok(());
         };
-        if self.file.is_none() {
+        if self.file.is_none() || crate::sync::has_local_history(state) {
             return Ok(());
         }
 

@@ -377,6 +377,7 @@ pub(crate) fn note_absence(
     if !loader.purpose.is_test()
         && settings.location != StateSettings::default().location
         && view.last_transaction()?.is_none()
+        && !crate::sync::has_local_history(state)
     {
         loader.services.reporter.note(&format!(
             "Note: there is no state at {}; an apply creates a new one.",

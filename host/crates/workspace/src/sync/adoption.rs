@@ -8,6 +8,7 @@ use pravo_specification::Root;
 use pravo_tfstate::{Backend, OwnerFile, TfstateSource, TfstateVersion, marker};
 
 use super::Syncer;
+use super::local_history::LocalHistory;
 use crate::loader::backend::copies::owner_by_content;
 use crate::loader::backend::declared;
 use crate::loader::backend::init_file::InitFile;
@@ -33,7 +34,7 @@ pub(crate) fn with_choice(
 ) -> Result<LockFile, Error> {
     let can_sync = root.project().is_some()
         && context.trust().is_reviewed()
-        && declared(root).unwrap_or_default().kind.can_be_synced();
+        && declared(root).unwrap_or_default().kind.is_supported();
     let syncs = lock.syncs_tfstate() || (can_sync && variable(context)? == Some(true));
     Ok(lock.with_sync_tfstate(syncs))
 }
@@ -67,20 +68,28 @@ pub(crate) fn variable(context: &RootContext) -> Result<Option<bool>, Error> {
     }
 }
 
-/// Decides whether a state that does not exist yet starts as a synced state. If so, returns the
-/// backend to follow, and the text of Terraform's state if there is one.
+/// What a new state is going to sync with.
+pub(super) struct Adoption {
+    pub(super) backend: Backend,
+    /// Terraform's state, if there is one.
+    pub(super) text: Option<String>,
+    /// Whether the owner file says that each checkout keeps its own history.
+    pub(super) has_local_history: bool,
+}
+
+/// Decides whether a state that does not exist yet starts as a synced state.
 ///
 /// An explicit request is not needed if the team already syncs, as the owner file next to
-/// Terraform's state, pravo's mark in that state, or a synced sibling workspace shows. An encrypted
-/// state is never synced. Without a request, a backend that cannot be read gives `None` instead of
+/// Terraform's state, pravo's mark in that state, or a synced sibling workspace shows. A state
+/// with keys in its settings is synced only if Terraform's is encrypted too. Without a request, a backend that cannot be read gives `None` instead of
 /// an error.
-pub(super) fn find(syncer: &Syncer) -> Result<Option<(Backend, Option<String>)>, Error> {
+pub(super) fn find(syncer: &Syncer) -> Result<Option<Adoption>, Error> {
     let loader = &syncer.loader;
     let file = InitFile::read(&syncer.loader.context)?;
     let followed = file.followed();
     let backend = file.backend().unwrap_or_default();
-    if !syncer.settings.keys.is_empty()
-        || !backend.kind.can_be_synced()
+    if syncer.require_unencrypted().is_err()
+        || !backend.kind.is_supported()
         || (followed.is_none() && file.backend().is_some())
     {
         return Ok(None);
@@ -92,29 +101,40 @@ pub(super) fn find(syncer: &Syncer) -> Result<Option<(Backend, Option<String>)>,
         .and_then(|source| Ok((source.find()?, source)));
     let (text, source) = match fetched {
         // The check of a state that is not synced reports this.
-        Err(_) if !is_asked => return Ok(None),
+        Err(_) if !is_asked && !syncer.has_local_history() => return Ok(None),
         fetched => fetched?,
     };
 
     let origin = text.as_deref().and_then(TfstateVersion::of_text);
-    let is_wanted =
-        match origin.and_then(|origin| Some((OwnerFile::read(&source, &origin).ok()??, origin))) {
-            // Unless a store has handed the project back, it is ahead of this state.
-            Some((owner, origin)) => owner.synced || (is_asked && owner.has_handed_back(&origin)),
-            None if text.as_deref().is_some_and(marker::is_kept_current) => true,
-            None if is_asked || has_synced_workspace(syncer, &backend) => match &text {
-                Some(text) => owner_by_content(loader, text)?.is_none(),
-                None => true,
-            },
-            None => false,
-        };
+    let owner = origin.and_then(|origin| Some((OwnerFile::read(&source, &origin).ok()??, origin)));
+    let is_wanted = match &owner {
+        // Unless a store has handed the project back, it is ahead of this state.
+        Some((owner, origin)) => owner.synced || (is_asked && owner.has_handed_back(origin)),
+        None if text.as_deref().is_some_and(marker::is_kept_current) => true,
+        None if is_asked || has_synced_workspace(syncer, &backend) => match &text {
+            Some(text) => owner_by_content(loader, text)?.is_none(),
+            None => true,
+        },
+        None => false,
+    };
+    if syncer.local_history.get() == Some(&LocalHistory::NoPlace) {
+        syncer.admit_http(is_wanted)?;
+    }
+
     let is_named = || {
         followed.is_some()
             || syncer
                 .root()
                 .is_some_and(|root| root.project().is_some() && declared(root).is_none())
     };
-    Ok((is_wanted && is_named()).then_some((backend, text)))
+    let adoption = Adoption {
+        backend,
+        text,
+        has_local_history: owner.is_some_and(|(owner, _)| owner.synced && owner.local_history),
+    };
+    // A local history must never become the only state.
+    let is_wanted = is_wanted || syncer.has_local_history();
+    Ok((is_wanted && is_named()).then_some(adoption))
 }
 
 /// Whether the selected workspace is not the default, and another workspace of the backend is

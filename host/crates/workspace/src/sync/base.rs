@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashSet};
 
 use pravo_engine::migrate::Exported;
-use pravo_model::state::{Record, StateView, Status};
+use pravo_model::state::{Annotation, AnnotationKey, Record, StateView, Status};
 use pravo_model::{Address, json};
 use pravo_registry::ContentHash;
 use pravo_tfstate::document::{Fields, TfstateDocument, TfstateEntry, field, text};
@@ -15,21 +15,21 @@ use crate::Error;
 
 /// 96 bits of a hash, in hexadecimal. The default equals no hash.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) struct Digest(String);
+pub(crate) struct Digest(String);
 
 impl Digest {
-    pub(super) fn of_text(text: &str) -> Self {
+    pub(crate) fn of_text(text: &str) -> Self {
         Self(format!("{:.24}", ContentHash::of(text.as_bytes()).hex()))
     }
 
-    pub(super) fn of_json(mut value: Json) -> Self {
+    pub(crate) fn of_json(mut value: Json) -> Self {
         value.sort_all_objects();
         Self::of_text(&value.to_string())
     }
 
     /// The digest of an entry in Terraform's state. It covers every field, except for the defaults
     /// that only some versions of Terraform write.
-    pub(super) fn of_entry(entry: &TfstateEntry) -> Self {
+    pub(crate) fn of_entry(entry: &TfstateEntry) -> Self {
         let mut objects = entry.objects.clone();
         for object in &mut objects {
             // Some versions write these in a random order.
@@ -53,7 +53,7 @@ impl Digest {
 
     /// The digest of the parts of a record that an entry has too. Dependencies are left out,
     /// because they change when other records move.
-    pub(super) fn of_record(record: &Record) -> Self {
+    pub(crate) fn of_record(record: &Record) -> Self {
         let is_tainted = record.head.status == Status::Tainted;
         let provider = (&record.binding.package, &record.instance);
         let objects = (&record.type_name, &record.object, &record.deposed);
@@ -62,7 +62,7 @@ impl Digest {
     }
 
     /// The digest of a record's type, its deposed keys and the attributes of its objects.
-    pub(super) fn of_values(record: &Record) -> Self {
+    pub(crate) fn of_values(record: &Record) -> Self {
         let keys: Vec<_> = record.deposed.iter().map(|old| &old.key).collect();
         let values: Vec<_> = record
             .objects()
@@ -72,7 +72,7 @@ impl Digest {
     }
 
     /// Identifies the real object of a record, and survives updates if that has an ID.
-    pub(super) fn of_object(record: &Record) -> Self {
+    pub(crate) fn of_object(record: &Record) -> Self {
         let attributes = record
             .objects()
             .next()
@@ -81,7 +81,7 @@ impl Digest {
     }
 
     /// Like [`Digest::of_object`], for an entry.
-    pub(super) fn of_entry_object(entry: &TfstateEntry) -> Self {
+    pub(crate) fn of_entry_object(entry: &TfstateEntry) -> Self {
         let object = entry.object("").or(entry.objects.first());
         let attributes = object.map_or(&Json::Null, |object| field(object, "attributes"));
         Self::of_identity(&entry.path.resource.type_name, attributes)
@@ -102,34 +102,53 @@ impl Digest {
 
 /// Digests of the entries, records and outputs from when the two states last agreed.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(super) struct SyncBase {
-    pub(super) entries: BTreeMap<Address, AgreedDigests>,
-    pub(super) outputs: BTreeMap<String, Digest>,
+pub(crate) struct SyncBase {
+    pub(crate) entries: BTreeMap<Address, AgreedDigests>,
+    pub(crate) outputs: BTreeMap<String, Digest>,
+    /// For a state that is not synced, the last transaction before the one that stored this base.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) imported_after: Option<u64>,
 }
 
 /// The digests of an entry and of its record.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(super) struct AgreedDigests {
+pub(crate) struct AgreedDigests {
     /// `None` for a data source that Terraform does not get.
-    pub(super) entry: Option<Digest>,
-    pub(super) record: Digest,
-    pub(super) values: Digest,
-    pub(super) object: Digest,
+    pub(crate) entry: Option<Digest>,
+    pub(crate) record: Digest,
+    pub(crate) values: Digest,
+    pub(crate) object: Digest,
+    /// Where the record is if pravo has moved it. That is possible only without syncing, because a
+    /// push moves the entry too.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) moved_to: Option<Address>,
 }
 
 impl AgreedDigests {
-    pub(super) fn new(entry: Option<&TfstateEntry>, record: &Record) -> Self {
+    pub(crate) fn new(entry: Option<&TfstateEntry>, record: &Record) -> Self {
         Self {
             entry: entry.map(Digest::of_entry),
             record: Digest::of_record(record),
             values: Digest::of_values(record),
             object: Digest::of_object(record),
+            moved_to: None,
         }
+    }
+
+    /// The address of the record, given that of the entry.
+    pub(crate) fn record_address<'a>(&'a self, entry: &'a Address) -> &'a Address {
+        self.moved_to.as_ref().unwrap_or(entry)
+    }
+
+    /// Notes the address of the record, given that of the entry.
+    pub(crate) fn recorded_at(mut self, record: &Address, entry: &Address) -> Self {
+        self.moved_to = (record != entry).then(|| record.clone());
+        self
     }
 
     /// The digests for an entry that is older than whatever pravo has at its address. They match no
     /// record, so the record counts as changed.
-    pub(super) fn outdated(entry: &TfstateEntry) -> Self {
+    pub(crate) fn outdated(entry: &TfstateEntry) -> Self {
         Self {
             entry: Some(Digest::of_entry(entry)),
             object: Digest::of_entry_object(entry),
@@ -140,18 +159,52 @@ impl AgreedDigests {
 
 impl SyncBase {
     /// The base from which every difference counts as a change of pravo's.
-    pub(super) fn outdated(document: &TfstateDocument) -> Self {
+    pub(crate) fn outdated(document: &TfstateDocument) -> Self {
         let entries = document.entries.iter();
         Self {
             entries: entries
                 .map(|(address, entry)| (address.clone(), AgreedDigests::outdated(entry)))
                 .collect(),
             outputs: digests(&outputs::normalised(&document.outputs)),
+            imported_after: None,
         }
     }
 
+    /// The base for a state that is not synced. `records` are by the addresses of their entries in
+    /// `document`, and the transaction after those of `view` is going to store the base.
+    pub(crate) fn of_import<'a>(
+        document: &TfstateDocument,
+        records: impl IntoIterator<Item = (&'a Address, &'a Record)>,
+        view: &dyn StateView,
+    ) -> Result<Self, Error> {
+        let entries = records.into_iter().filter_map(|(address, record)| {
+            let entry = document
+                .entries
+                .get(address)
+                .filter(|entry| entry.is_managed())?;
+            let agreed = AgreedDigests::new(Some(entry), record);
+            Some((
+                address.clone(),
+                agreed.recorded_at(&record.address, address),
+            ))
+        });
+        Ok(Self {
+            entries: entries.collect(),
+            outputs: BTreeMap::new(),
+            imported_after: Some(view.last_transaction()?.map_or(0, |last| last.id)),
+        })
+    }
+
+    /// The annotations that store the base of an import, in place of any earlier one.
+    pub(crate) fn import_annotations(&self) -> [Annotation; 2] {
+        [
+            AnnotationKey::TerraformEntries.set_json(self),
+            AnnotationKey::TerraformBaseline.set(None),
+        ]
+    }
+
     /// Whether the record at `address`, or its absence, is the same as when the states last agreed.
-    pub(super) fn has_record(&self, address: &Address, record: Option<&Record>) -> bool {
+    pub(crate) fn has_record(&self, address: &Address, record: Option<&Record>) -> bool {
         self.entries.get(address).map(|agreed| &agreed.record)
             == record.map(Digest::of_record).as_ref()
     }
@@ -160,7 +213,7 @@ impl SyncBase {
     ///
     /// An entry is one resource instance in Terraform's state. An address that the base does not
     /// know counts as having had no entry.
-    pub(super) fn has_entry(&self, address: &Address, entry: Option<&TfstateEntry>) -> bool {
+    pub(crate) fn has_entry(&self, address: &Address, entry: Option<&TfstateEntry>) -> bool {
         let agreed = self
             .entries
             .get(address)
@@ -174,7 +227,7 @@ impl SyncBase {
     }
 
     /// The addresses whose records have been added, changed or removed.
-    pub(super) fn unwritten<'a>(
+    pub(crate) fn unwritten<'a>(
         &'a self,
         records: &'a Records,
     ) -> impl Iterator<Item = &'a Address> {
@@ -189,10 +242,10 @@ impl SyncBase {
     }
 }
 
-pub(super) type Records = BTreeMap<Address, Record>;
+pub(crate) type Records = BTreeMap<Address, Record>;
 
 /// The records that have objects, without their locations.
-pub(super) fn records(view: &dyn StateView) -> Result<Records, Error> {
+pub(crate) fn records(view: &dyn StateView) -> Result<Records, Error> {
     let all = Exported::without_bodies(view)?
         .into_iter()
         .map(|one| one.record);
@@ -202,7 +255,7 @@ pub(super) fn records(view: &dyn StateView) -> Result<Records, Error> {
         .collect())
 }
 
-pub(super) fn digests(outputs: &Fields) -> BTreeMap<String, Digest> {
+pub(crate) fn digests(outputs: &Fields) -> BTreeMap<String, Digest> {
     outputs
         .iter()
         .map(|(name, output)| (name.clone(), Digest::of_json(output.clone())))
@@ -218,7 +271,7 @@ pub(crate) fn share_an_object(one: &TfstateDocument, other: &TfstateDocument) ->
 }
 
 /// Whether an entry and a record have the same objects with the same values and status.
-pub(super) fn are_equivalent(entry: &TfstateEntry, record: &Record) -> bool {
+pub(crate) fn are_equivalent(entry: &TfstateEntry, record: &Record) -> bool {
     let current = record.object.iter().map(|object| ("", object));
     let deposed = record
         .deposed
@@ -237,7 +290,7 @@ pub(super) fn are_equivalent(entry: &TfstateEntry, record: &Record) -> bool {
         })
 }
 
-pub(super) fn is_empty(value: &Json) -> bool {
+pub(crate) fn is_empty(value: &Json) -> bool {
     match value {
         Json::Array(elements) => elements.is_empty(),
         Json::Object(entries) => entries.is_empty(),
@@ -270,6 +323,20 @@ fn normalised(value: &Json) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_base_of_an_import_is_read_and_written() {
+        let fixture =
+            include_str!("../../../../../tests/fixtures/format-1-import.terraform-entries");
+        let base: SyncBase = serde_json::from_str(fixture).unwrap();
+        assert_eq!(base.imported_after, Some(2));
+        assert!(
+            base.entries
+                .values()
+                .any(|agreed| agreed.moved_to.is_some())
+        );
+        assert_eq!(serde_json::to_string(&base).unwrap(), fixture.trim_end());
+    }
 
     #[test]
     fn format_1_is_read_and_written_and_matches_its_state() {

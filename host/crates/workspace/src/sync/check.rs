@@ -100,10 +100,10 @@ impl Syncer {
         SyncSetting::read(view)?.map_or(Ok(false), |setting| setting.has_unwritten(view))
     }
 
-    /// Fails if pravo's state is encrypted, because Terraform's would hold the same secrets in
-    /// plain text.
+    /// Fails if `$settings.state` encrypts pravo's state, and Terraform's would hold the same
+    /// secrets in plain text.
     pub(crate) fn require_unencrypted(&self) -> Result<(), Error> {
-        if self.settings.keys.is_empty() {
+        if self.settings.keys.is_empty() || self.loader.encryption()?.own_state.encrypts() {
             return Ok(());
         }
         let why = "$settings.state has encryption, and Terraform's state would hold the same secrets in \

@@ -1,10 +1,11 @@
 //! Purges attributes from the copies that pravo has made of Terraform's state: the one from before
-//! its first write, and the backup of a local state.
+//! its first write, and the backup of a local state. Their encryption follows the state's too.
 //!
 //! The copies are edited and not deleted, because one may have entries that exist nowhere else.
 
-use pravo_state::{SecretAttributes, take_attribute};
+use pravo_state::{LockHolder, SecretAttributes, take_attribute};
 use pravo_tfstate::document::TfstateDocument;
+use pravo_tfstate::target::{TfstateCopy, TfstateTarget};
 use serde_json::Value as Json;
 
 use super::Syncer;
@@ -14,17 +15,15 @@ use crate::Error;
 pub(super) const COPY_SUFFIX: &str = ".pravo-serial-";
 
 impl Syncer {
-    /// Sets `attributes` to null in all copies. `state` is the ID of pravo's state.
-    pub(crate) fn purge_copies(
-        &self,
-        state: &str,
-        attributes: &SecretAttributes,
-    ) -> Result<(), Error> {
+    /// Sets `attributes` to null in all copies.
+    pub(crate) fn purge_copies(&self, attributes: &SecretAttributes) -> Result<(), Error> {
         let Some(backend) = self.reading().backend else {
             return Ok(());
         };
-        let target = self.loader.open_target(backend, &self.workspace, state)?;
-        for (suffix, text) in target.copies(COPY_SUFFIX)? {
+        let target = self
+            .loader
+            .open_target(backend, &self.workspace, LockHolder::Checkout)?;
+        for TfstateCopy { suffix, text, .. } in target.copies(COPY_SUFFIX)? {
             if text.is_empty() {
                 continue;
             }
@@ -33,11 +32,21 @@ impl Syncer {
                 Error::message("state.purge", format!("cannot read {name}: {why}"))
             })?;
             if clear(&mut document, attributes) {
-                target.replace_copy(suffix, document.to_text())?;
+                target.replace_copy(suffix, &document.to_text())?;
             }
         }
         Ok(())
     }
+}
+
+/// Stores all copies as the `encryption` block now asks for.
+pub(super) fn follow_encryption(target: &TfstateTarget) -> Result<(), Error> {
+    for copy in target.copies(COPY_SUFFIX)? {
+        if copy.has_outdated_encryption {
+            target.replace_copy(copy.suffix, &copy.text)?;
+        }
+    }
+    Ok(())
 }
 
 /// Sets `attributes` to null, and returns whether any had a value.

@@ -34,7 +34,9 @@ pub(super) fn of_run(
     has_other_outputs: bool,
 ) -> Result<RunEffects, StateError> {
     let serial = match (TfstateVersion::read(view)?, &snapshot.origin) {
-        (None, _) if records.is_empty() => return Ok(RunEffects::FirstImport),
+        (None, _) if records.is_empty() && !snapshot.has_local_history => {
+            return Ok(RunEffects::FirstImport);
+        }
         (Some(was), Some(is)) if was.lineage == is.lineage && was.serial < is.serial => is.serial,
         _ => return Ok(RunEffects::Unknown),
     };

@@ -15,11 +15,12 @@
 //! |---|---|
 //! | Is a state synced, and what does a reader see? | `syncer`, `adoption`, `setting` |
 //! | Is Terraform's state a later version, or was it restored, lost or deleted? | `snapshot`, `succession`, `contents` |
-//! | Who has changed what? | `base`, and `upgrade` for a state that release 0.3 has synced |
+//! | Who has changed what, and whose version stays? | `base`, `merge`, and `upgrade` for a state that release 0.3 has synced |
+//! | What differs if pravo's state is only in the checkout? | `local_history` |
 //! | How do changes get across? | `pull`, `push`, `dependencies` |
 //! | Which objects have to be read after a run of Terraform? | `effects` |
 //! | What happens under the locks? | `session`, `writer` |
-//! | How does a purged secret leave the copies of Terraform's state? | `copies` |
+//! | How do the copies of Terraform's state lose a purged secret, or get encrypted? | `copies` |
 //! | Which plans are refused? | `check` |
 //!
 //! A reader's pull is a *provisional* transaction. The next run that locks stores the same one,
@@ -31,12 +32,14 @@
 //! `Loader`.
 
 mod adoption;
-mod base;
+pub(crate) mod base;
 mod check;
 mod contents;
 mod copies;
 mod dependencies;
 mod effects;
+mod local_history;
+pub(crate) mod merge;
 mod pull;
 mod push;
 mod session;
@@ -53,6 +56,7 @@ use pravo_tfstate::target::{self, CODE};
 
 pub(crate) use self::adoption::{is_requested, record_choice, variable, with_choice};
 pub(crate) use self::base::share_an_object;
+pub(crate) use self::local_history::{has_local_history, http_needs_syncing};
 pub(crate) use self::push::ProjectCode;
 pub(crate) use self::session::SyncSession;
 pub(crate) use self::setting::SyncSetting;

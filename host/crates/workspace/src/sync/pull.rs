@@ -3,28 +3,27 @@
 //! This needs no variables and no providers. It is a merge only if pravo has results that it has
 //! not written, as after a kill.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
-use pravo_diag::{Diagnostic, SourceMap};
+use pravo_diag::SourceMap;
 use pravo_engine::StoredOutputs;
-use pravo_engine::migrate::rule::{self, Ours, Theirs, Winner};
+use pravo_engine::migrate::rule;
 use pravo_engine::migrate::{ForeignRecord, Mirror};
 use pravo_model::Address;
 use pravo_model::specification::Kind;
-use pravo_model::state::{Annotation, AnnotationKey, Change, IntentAction, Record, StateView};
+use pravo_model::state::{Annotation, AnnotationKey, Change, Record, StateView};
 use pravo_terraform::memory::Remembered;
 use pravo_terraform::tree::Tree;
-use pravo_tfstate::document::{self, TfstateDocument, TfstateEntry};
+use pravo_tfstate::document::{self, TfstateEntry};
 use pravo_tfstate::{Tfstate, TfstateVersion, address, marker, outputs};
 
-use super::base::{self, AgreedDigests, Digest, Records, SyncBase, are_equivalent, digests};
+use super::base::{self, AgreedDigests, Digest, Records, digests};
 use super::effects::{self, RunEffects};
+use super::merge::{Merge, Relation, Winner};
 use super::snapshot::TfstateSnapshot;
 use crate::Error;
 use crate::base::outdated_outputs::{OUTDATED_OUTPUTS, OutdatedOutputs};
 use crate::loader::peer::PeerFinder;
-
-pub(super) const CONFLICT: &str = "tfstate.conflict";
 
 /// What brings pravo's state up to date.
 #[derive(Default)]
@@ -40,33 +39,6 @@ impl Pulled {
     pub(super) fn is_empty(&self) -> bool {
         self.changes.is_empty() && self.annotations.is_empty()
     }
-}
-
-/// What the two programs have done at an address whose entry has changed.
-///
-/// `Theirs` describes Terraform's `entry` relative to pravo's `record`. `Ours` describes that
-/// record relative to `base`, which has the digests from when the two states last agreed. `None`
-/// means that the side has nothing at the address.
-fn classify_changes(
-    base: &SyncBase,
-    entry: Option<&TfstateEntry>,
-    record: Option<&Record>,
-) -> (Theirs, Ours) {
-    let object = record.map(Digest::of_object);
-    let theirs = match (entry, record) {
-        (None, _) => Theirs::Removed,
-        (Some(entry), Some(record)) if are_equivalent(entry, record) => Theirs::Equivalent,
-        _ if entry.map(Digest::of_entry_object) == object => Theirs::SameObject,
-        _ => Theirs::OtherObject,
-    };
-    let ours = record.map_or(Ours::Removed, |record| {
-        match base.entries.get(&record.address) {
-            Some(old) if old.record == Digest::of_record(record) => Ours::Unchanged,
-            Some(old) if Some(&old.object) == object.as_ref() => Ours::Updated,
-            _ => Ours::NewObject,
-        }
-    });
-    (theirs, ours)
 }
 
 /// Computes the changes that bring pravo's state `view` up to date with Terraform's, and updates
@@ -103,6 +75,14 @@ pub(super) fn pull(
         pulled
             .annotations
             .extend(memory_annotation(snapshot, None, view, tree, peers)?);
+    }
+    // A saved plan is stale after any change of the serial, so pravo's state has to show each.
+    if snapshot.has_local_history && snapshot.origin != TfstateVersion::read(view)? {
+        let origin = snapshot.origin.as_ref();
+        let origin = origin.and_then(|origin| serde_json::to_vec(origin).ok());
+        pulled
+            .annotations
+            .push(AnnotationKey::TerraformState.set(origin));
     }
     if taken.is_empty() && !has_run {
         return Ok(pulled);
@@ -236,52 +216,43 @@ pub(super) fn pull(
     Ok(pulled)
 }
 
-/// Decides which side wins at each address whose entry has changed. Returns the addresses at which
-/// Terraform's version is taken, and updates the base where pravo's wins. Fails if there is a
-/// conflict.
+/// Returns the addresses at which Terraform's version is taken, and fails if there is a conflict.
 ///
-/// An entry has changed if it differs from the base, the digests from when the two states last
-/// agreed. If pravo itself wrote this version but did not get to record the write, a changed record
-/// is at least as new as its entry, and wins. Where pravo wins, the base is set so that the record
-/// counts as unwritten, which makes the next push write it.
+/// Where pravo's version stays, the base is set so that the record counts as unwritten, which makes
+/// the next push write it.
 fn merge(
     snapshot: &mut TfstateSnapshot,
     records: &Records,
     view: &dyn StateView,
 ) -> Result<BTreeSet<Address>, Error> {
-    let is_own_write = snapshot.is_unrecorded_write(view)?;
-    let TfstateSnapshot { base, document, .. } = snapshot;
-    let interrupted = rule::interruptions(view)?;
+    let relation = if snapshot.is_unrecorded_write(view)? {
+        Relation::OwnWrite
+    } else {
+        Relation::Synced
+    };
+    let document = &snapshot.document;
+    let merge = Merge {
+        base: &snapshot.base,
+        document,
+        records,
+        interrupted: rule::interruptions(view)?,
+        relation,
+    };
 
+    let mut base = snapshot.base.clone();
     let mut taken = BTreeSet::new();
-    let mut conflicts = BTreeSet::new();
-    let addresses: BTreeSet<_> = base
-        .entries
-        .keys()
-        .chain(document.entries.keys())
-        .cloned()
-        .collect();
-    for address in addresses {
-        let entry = document.entries.get(&address);
-        let record = records.get(&address);
-        if base.has_entry(&address, entry) {
-            continue;
-        }
-        let winner = if is_own_write && !base.has_record(&address, record) {
-            Winner::Pravo
-        } else if record.is_some_and(|record| record.head.kind == Kind::Data) {
-            Winner::Terraform
-        } else {
-            let (theirs, ours) = classify_changes(base, entry, record);
-            rule::winner(theirs, ours, interrupted.get(&address).copied())
-        };
-        match (winner, entry) {
+    let mut conflicts = BTreeMap::new();
+    for (address, change) in merge.changes() {
+        match (change.winner, change.after) {
             (Winner::Terraform, _) => _ = taken.insert(address),
-            (Winner::Pravo, Some(entry)) => {
-                _ = base.entries.insert(address, AgreedDigests::outdated(entry))
+            (Winner::Pravo, Some((_, entry))) => {
+                _ = base.entries.insert(address, AgreedDigests::outdated(entry));
             }
             (Winner::Pravo, None) => _ = base.entries.remove(&address),
-            (Winner::Conflict, _) => _ = conflicts.insert(address),
+            (Winner::Conflict, _) => {
+                let conflict = merge.conflict(&address, Some(&change));
+                conflicts.insert(address, conflict);
+            }
         }
     }
 
@@ -298,56 +269,21 @@ fn merge(
         .unwritten(records)
         .filter(|address| !taken.contains(*address))
         .filter_map(|address| records.get(address));
-    let doubled = own.filter(|record| {
-        record.head.kind == Kind::Resource && objects.contains(&Digest::of_object(record))
-    });
-    conflicts.extend(doubled.map(|record| record.address.clone()));
+    for record in own {
+        if record.head.kind == Kind::Resource && objects.contains(&Digest::of_object(record)) {
+            let conflict = merge.conflict(&record.address, None);
+            conflicts.insert(record.address.clone(), conflict);
+        }
+    }
 
-    if conflicts.is_empty() {
-        return Ok(taken);
+    if !conflicts.is_empty() {
+        return Err(Error::new(
+            conflicts.into_values().collect(),
+            SourceMap::new(),
+        ));
     }
-    let errors = conflicts.iter().map(|address| {
-        conflict_error(
-            address,
-            document,
-            records,
-            interrupted.get(address).copied(),
-        )
-    });
-    Err(Error::new(errors.collect(), SourceMap::new()))
-}
-
-/// The error for an address that both programs have changed. `interrupted` is what a killed run of
-/// pravo was doing there.
-fn conflict_error(
-    address: &Address,
-    document: &TfstateDocument,
-    records: &Records,
-    interrupted: Option<IntentAction>,
-) -> Diagnostic {
-    let entry = document.entries.get(address);
-    let record = records.get(address);
-    let name = entry.map_or_else(|| address.to_string(), TfstateEntry::name);
-    let mut help = format!("to keep Terraform's version, run state rm '{name}' with pravo");
-    if entry
-        .zip(record)
-        .is_some_and(|(entry, record)| Digest::of_entry_object(entry) != Digest::of_object(record))
-    {
-        help.push_str("\nto keep pravo's object, run the same command with Terraform; neither destroys the other object");
-    }
-    if interrupted == Some(IntentAction::Create) {
-        help.push_str(
-            "\nthat run was still creating it, so look for a second object in the service",
-        );
-    }
-    Diagnostic::error(
-        CONFLICT,
-        format!("both Terraform and pravo have changed {name}"),
-    )
-    .with_detail(
-        "A run of pravo ended before it could write its results, so Terraform has not seen them.",
-    )
-    .with_help(help)
+    snapshot.base = base;
+    Ok(taken)
 }
 
 /// Converts an entry to a record. `foreign` is the same entry as the importer has decoded it.

@@ -2,26 +2,24 @@
 
 use std::sync::Arc;
 
-use pravo_diag::{Subcommand, message};
-use pravo_model::specification::Kind;
+use pravo_diag::{Diagnostic, Subcommand, message};
 use pravo_model::state::{
     Annotation, AnnotationKey, StateLock, StateStore as _, StateView, TransactionRecord,
 };
 use pravo_registry::ContentHash;
-use pravo_state::{Operator as _, Pending, State};
+use pravo_state::{LockHolder, Operator as _, Pending, State};
 use pravo_tfstate::target::TfstateTarget;
-use pravo_tfstate::{
-    Backend, BackendKind, OwnerFile, Tfstate, TfstateSource, TfstateVersion, marker,
-};
+use pravo_tfstate::{Backend, BackendKind, OwnerFile, TfstateVersion, marker};
 
 use super::base::{self, SyncBase};
-use super::copies::COPY_SUFFIX;
+use super::copies::{COPY_SUFFIX, follow_encryption};
+use super::local_history::LocalHistory;
 use super::pull::Pulled;
 use super::push::{self, push};
 use super::snapshot::TfstateSnapshot;
 use super::syncer::{StorePosition, TfstateReading};
 use super::writer::as_state_error;
-use super::{COMMAND, SyncIntent, SyncSetting, Syncer, is_locked, refusal};
+use super::{CODE, COMMAND, SyncIntent, SyncSetting, Syncer, has_code, is_locked, refusal};
 use crate::Error;
 use crate::base::blocking::{block_on, blocking};
 use crate::base::outdated_outputs::{OutdatedOutputs, OutputKind};
@@ -40,6 +38,8 @@ pub(crate) struct SyncSession {
     pub(super) snapshot: TfstateSnapshot,
     /// Whether the owner file says that this lineage is synced.
     is_announced: bool,
+    /// Whether the two states have been made to agree.
+    is_settled: bool,
 }
 
 impl SyncSession {
@@ -63,10 +63,29 @@ impl SyncSession {
             .loader
             .prepare_new_state(&syncer.settings, &syncer.workspace, is_synced)?;
 
+        // The lock encrypts pravo's state with the current passphrase, which must be the right one.
+        let changes_passphrase = state.stored()?.has_outdated_passphrase()?;
+        if changes_passphrase {
+            state.view()?;
+            let is_about_encryption =
+                |error: &Error| has_code(error, pravo_terraform::encryption::CODE);
+            syncer
+                .problem()
+                .filter(is_about_encryption)
+                .map_or(Ok(()), Err)?;
+        }
+        syncer.prepare_local_history()?;
+        syncer
+            .loader
+            .warn(syncer.passphrase_warning(state).as_slice());
+
         let operator = syncer.loader.state_operator();
         loop {
             let state = state.stored()?;
-            let lock = state.lock(command)?;
+            let lock = match state.lock(command) {
+                Err(_) if syncer.leave_bucket(&state)? => continue,
+                lock => lock?,
+            };
             let view = state.view()?;
             let backend = if intent == SyncIntent::Write || SyncSetting::read(&*view)?.is_some() {
                 syncer.backend(&*view)?
@@ -85,7 +104,12 @@ impl SyncSession {
                 return Ok((lock, None));
             };
             let error = match Self::lock(syncer, state, backend, &*view, intent) {
-                Ok(session) => return Ok((lock, Some(session))),
+                Ok(session) => {
+                    if changes_passphrase {
+                        follow_encryption(&session.target)?;
+                    }
+                    return Ok((lock, Some(session)));
+                }
                 Err(error) => error,
             };
             drop(lock);
@@ -104,14 +128,19 @@ impl SyncSession {
         view: &dyn StateView,
         intent: SyncIntent,
     ) -> Result<Self, Error> {
+        let state_id = view.project_id();
+        let holder = if syncer.has_local_history() {
+            LockHolder::Checkout
+        } else {
+            LockHolder::SharedState(&state_id)
+        };
         let target = syncer
             .loader
-            .open_target(backend, &syncer.workspace, &view.project_id())?;
+            .open_target(backend, &syncer.workspace, holder)?;
         // Locking a local state would create its workspace again.
         let source = &target.source;
         if source.remote().is_none() && !source.has_directory() {
-            TfstateSnapshot::parse(source, &syncer.workspace, None)?
-                .compare(source, view, intent)?;
+            TfstateSnapshot::parse(source, syncer, None)?.compare(source, view, intent)?;
         }
         target.lock()?;
         Ok(Self {
@@ -120,21 +149,22 @@ impl SyncSession {
             target,
             snapshot: TfstateSnapshot::default(),
             is_announced: false,
+            is_settled: false,
         })
     }
 
     /// Reads Terraform's state. Returns its text, and its owner if it has one.
     pub(crate) fn read(&mut self) -> Result<(Option<&str>, Option<OwnerFile>), Error> {
         let source = &self.target.source;
-        self.snapshot =
-            TfstateSnapshot::parse(source, &self.syncer.workspace, blocking(|| source.find())?)?;
+        self.snapshot = TfstateSnapshot::parse(source, &self.syncer, blocking(|| source.find())?)?;
         let owner = self
             .snapshot
             .origin
             .as_ref()
             .map(|origin| blocking(|| OwnerFile::read(source, origin)));
         let owner = owner.transpose()?.flatten();
-        self.is_announced = owner.as_ref().is_some_and(|owner| owner.synced);
+        self.is_announced = !self.target.backend.kind.stores_other_files()
+            || owner.as_ref().is_some_and(|owner| owner.synced);
         Ok((self.snapshot.text.as_deref(), owner))
     }
 
@@ -202,6 +232,7 @@ impl SyncSession {
                     self.write(self.snapshot.clone(), &*view)?;
                 }
                 self.publish(None);
+                self.is_settled = true;
                 return Ok((lock, first.unwrap_or_default()));
             }
 
@@ -291,7 +322,8 @@ impl SyncSession {
 
     /// Replaces Terraform's state with an edited snapshot, unless that has the same contents.
     ///
-    /// A state that does not exist yet is always written. A write raises the serial, and marks
+    /// A state that does not exist yet, or that was read with a `fallback` of its encryption, is
+    /// always written. A write raises the serial, and marks
     /// `terraform_version` with the last transaction of `view`. The session takes over `next` only
     /// after the write has succeeded, so after a failed write it still has the old snapshot and
     /// base.
@@ -300,7 +332,10 @@ impl SyncSession {
         mut next: TfstateSnapshot,
         view: &dyn StateView,
     ) -> Result<(), Error> {
-        if next.text.is_none() || next.document != self.snapshot.document {
+        if next.text.is_none()
+            || next.document != self.snapshot.document
+            || self.target.source.has_outdated_encryption()
+        {
             let origin = TfstateVersion::after(next.origin.take())?;
             let version = push::version(&self.syncer, &self.snapshot.document, view)?;
             let version = marker::marked(&version, &view.last_transaction()?.unwrap_or_default());
@@ -309,9 +344,12 @@ impl SyncSession {
                 .set_header(&origin, &marker::with_outdated(&version, &outdated));
             let text = next.document.to_text();
             let is_first_write = next.text.is_none();
+            if self.target.source.has_outdated_encryption() {
+                follow_encryption(&self.target)?;
+            }
             self.target.replace(next.text.replace(text.clone()), text)?;
             if is_first_write
-                && let TfstateSource::Local { path, .. } = &self.target.source
+                && let Some(path) = self.target.source.local_path()
                 && let Some(gitignore) =
                     GitIgnore::of(&self.syncer.loader.context, &self.syncer.loader.services)
             {
@@ -376,6 +414,10 @@ impl SyncSession {
         let mut owner = OwnerFile::new(origin, &self.state, view);
         owner.synced = handed_back.is_none();
         owner.exported = handed_back;
+        owner.local_history = matches!(
+            self.syncer.local_history.get(),
+            Some(LocalHistory::NoConditions | LocalHistory::NoConditionsFound)
+        );
         Ok(blocking(|| owner.write(&self.target.source))?)
     }
 
@@ -429,6 +471,8 @@ impl SyncSession {
             next.document.set_header(origin, "");
         }
 
+        // Without an owner file, nothing shows whether there is a copy already.
+        self.is_announced &= self.target.backend.kind.stores_other_files();
         self.keep_copy()?;
         let entries = self.snapshot.document.entries.iter();
         let dropped = entries.filter(|(address, entry)| {
@@ -463,10 +507,6 @@ impl SyncSession {
             return Ok(Vec::new());
         };
 
-        let settled = is_settled
-            .then(|| Tfstate::with_any_fields(text))
-            .transpose()
-            .map_err(|why| self.snapshot.unusable(&why))?;
         if let Some(plain) = marker::removed(text) {
             self.target.replace(Some(text.clone()), plain)?;
         }
@@ -480,19 +520,29 @@ impl SyncSession {
             self.set_owner(&*view, Some(handed_back_at))?;
         }
 
-        let Some(tfstate) = settled else {
+        if !is_settled {
             return Ok(Vec::new());
-        };
-        let mut records = base::records(&*view)?;
-        let managed = tfstate
-            .records
-            .iter()
-            .filter(|one| one.kind == Kind::Resource);
-        let pairs = managed.filter_map(|one| Some((one, records.remove(one.places.first()?)?)));
-        Ok(vec![
-            pravo_engine::migrate::baseline(&*view, pairs)?,
-            AnnotationKey::TerraformState.set_json(origin),
-        ])
+        }
+        let base = SyncBase::of_import(&self.snapshot.document, &base::records(&*view)?, &*view)?;
+        let mut annotations = Vec::from(base.import_annotations());
+        annotations.push(AnnotationKey::TerraformState.set_json(origin));
+        Ok(annotations)
+    }
+
+    /// Deletes Terraform's state.
+    pub(crate) fn delete(mut self) -> Result<(), Error> {
+        self.is_settled = false;
+        Ok(self.target.delete()?)
+    }
+
+    /// Writes Terraform's state if it was read with a `fallback` and has not been written since. An
+    /// apply without changes is how a team finishes a change of its passphrase.
+    fn finish_change_of_encryption(&mut self) -> Result<(), Error> {
+        if !self.is_settled || !self.target.source.has_outdated_encryption() {
+            return Ok(());
+        }
+        let view = self.state.view()?;
+        self.write(self.snapshot.clone(), &*view)
     }
 
     pub(crate) fn serial(&self) -> u64 {
@@ -505,6 +555,12 @@ impl SyncSession {
 
 impl Drop for SyncSession {
     fn drop(&mut self) {
+        if let Err(error) = self.finish_change_of_encryption() {
+            let summary = format!("{} still has its earlier encryption", self.snapshot.place);
+            let warning = Diagnostic::warning(CODE, summary).with_detail(error.reason());
+            let warning = warning.with_help("keep the `fallback`, and apply again");
+            self.syncer.loader.warn(&[warning]);
+        }
         self.syncer
             .last_reading()
             .take_if(|reading| reading.position.is_none());

@@ -10,8 +10,9 @@ use pravo_tfstate::document::TfstateDocument;
 use pravo_tfstate::{ENCRYPTED, OwnerFile, Tfstate, TfstateSource, TfstateVersion, marker};
 
 use super::base::{Digest, SyncBase, records};
+use super::local_history::LocalHistory;
 use super::succession::{self, StoreContents, Succession, SuccessionVerdict, SyncIntent};
-use super::{SyncSetting, contents, upgrade};
+use super::{SyncSetting, Syncer, contents, upgrade};
 use crate::Error;
 use crate::parameters::workspaces;
 
@@ -31,18 +32,25 @@ pub(super) struct TfstateSnapshot {
     pub(super) was_restored: bool,
     /// What the user is told if this version takes the place of unrelated records.
     pub(super) warning: Option<Diagnostic>,
+    /// Whether other checkouts write this state with states of their own.
+    pub(super) has_local_history: bool,
 }
 
 impl TfstateSnapshot {
     /// A snapshot without a base.
     pub(super) fn parse(
         source: &TfstateSource,
-        workspace: &str,
+        syncer: &Syncer,
         text: Option<String>,
     ) -> Result<Self, Error> {
         let mut snapshot = Self {
             place: source.place(),
-            workspace: workspace.to_owned(),
+            workspace: syncer.workspace.clone(),
+            // A saved plan may rest on the import that this run's first views have made.
+            has_local_history: !matches!(
+                syncer.local_history.get(),
+                None | Some(LocalHistory::NoConditionsFound)
+            ),
             ..Self::default()
         };
         if let Some(text) = &text {
@@ -88,9 +96,17 @@ impl TfstateSnapshot {
         self.written = setting.transaction;
         self.was_restored = matches!(found, Succession::Restored { .. });
 
-        let verdict = succession::decide(found, intent, is_recreated, stored);
+        let mut verdict = succession::decide(found, intent, is_recreated, stored);
         self.warning =
             (verdict == SuccessionVerdict::FollowAndWarn).then(|| succession::warning(&self.place));
+        // A colleague may have settled this long ago, in a history that this checkout never sees.
+        if verdict == SuccessionVerdict::Refuse
+            && self.has_local_history
+            && stored != StoreContents::UnwrittenResults
+        {
+            verdict = SuccessionVerdict::FollowAndWarn;
+            self.warning = Some(succession::local_history_warning(&self.place));
+        }
         match verdict {
             SuccessionVerdict::Refuse => {
                 let error = succession::refusal(found, stored, &self.place, &self.workspace);
@@ -225,13 +241,14 @@ impl TfstateSnapshot {
     }
 
     /// Whether Terraform has written this version since pravo last looked. Even an apply without
-    /// changes may store another `terraform_version`.
+    /// changes may store another `terraform_version`. A checkout with another history counts as
+    /// Terraform.
     pub(super) fn is_new_from_terraform(&self, view: &dyn StateView) -> Result<bool, StateError> {
         let version = self.document.version();
         let seen = SyncSetting::read(view)?.and_then(|setting| setting.file);
-        Ok(!version.is_empty()
-            && marker::unmarked(version) == version
-            && seen != Some(self.digest()))
+        let is_foreign = marker::unmarked(version) == version
+            || (self.has_local_history && marker::author(version, view)?.is_none());
+        Ok(!version.is_empty() && is_foreign && seen != Some(self.digest()))
     }
 
     pub(super) fn digest(&self) -> Digest {
@@ -255,8 +272,8 @@ impl TfstateSnapshot {
     /// The error for a Terraform state that cannot be synced because it is malformed or encrypted.
     pub(super) fn unusable(&self, why: &str) -> Error {
         let (why, help) = if why == ENCRYPTED {
-            let help = "use OpenTofu itself for this root; pravo can go on once OpenTofu has \
-                        written that state without encryption";
+            let help = "add the `encryption` block that OpenTofu uses, or set TF_ENCRYPTION and run \
+                        pravo under the name tofu";
             ("it is encrypted", help.into())
         } else {
             let help = message!(

@@ -182,6 +182,18 @@ pub(super) fn warning(place: &str) -> Diagnostic {
         .with_help("unless the workspace was deleted and created again, restore the earlier state before you apply")
 }
 
+/// The warning for a state that is followed only because the history is local.
+pub(super) fn local_history_warning(place: &str) -> Diagnostic {
+    let summary = format!(
+        "the Terraform state {place} has been restored, replaced or deleted since this checkout \
+         last used it"
+    );
+    Diagnostic::warning("tfstate.lineage", summary).with_help(
+        "pravo goes on from it, as Terraform would; if that was a mistake, restore the state before \
+         you apply",
+    )
+}
+
 #[cfg(test)]
 mod tests {
     use super::StoreContents::{NoObjects, Objects, UnwrittenResults};

@@ -1,6 +1,7 @@
 //! Connects a root's own state to Terraform's, so that its views and its lock cover both.
 
 use std::any::Any;
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
@@ -15,13 +16,16 @@ use pravo_state::{Pending, State, Upstream};
 use pravo_tfstate::{Backend, BackendKind, TfstateSource};
 
 use super::base::Digest;
-use super::pull::{CONFLICT, Pulled, pull};
+use super::local_history::LocalHistory;
+use super::merge::CONFLICT;
+use super::pull::{Pulled, pull};
 use super::snapshot::TfstateSnapshot;
 use super::writer::{SyncedLock, as_state_error};
 use super::{ProjectCode, SyncIntent, SyncSession, SyncSetting, adoption, has_code, succession};
 use crate::base::blocking::blocking;
 use crate::loader::backend::adjacent::AdjacentStore;
 use crate::loader::backend::binding::{BackendBinding, BindingStatus};
+use crate::loader::backend::local_history::is_local_history;
 use crate::loader::backend::workspace_states::WorkspaceNames;
 use crate::loader::backend::{backend_of, initialised};
 use crate::loader::peer::PeerFinder;
@@ -42,6 +46,8 @@ pub(crate) struct Syncer {
     reading: Mutex<Option<TfstateReading>>,
     /// See [`Syncer::skip_import`].
     skips_import: AtomicBool,
+    /// Set once pravo's state is known to be only in this checkout.
+    pub(super) local_history: OnceLock<LocalHistory>,
 }
 
 /// How far pravo's state had got when Terraform's state was read.
@@ -62,6 +68,8 @@ pub(super) struct TfstateReading {
     pub(super) text: Option<Arc<str>>,
     pub(super) warning: Option<Diagnostic>,
     pub(super) pending: Option<Arc<Pending>>,
+    /// For a new state, whether the owner file says that each checkout keeps its own.
+    pub(super) owner_has_local_history: bool,
     /// Why the view shows only what is stored.
     pub(super) problem: Option<Error>,
 }
@@ -97,7 +105,11 @@ impl Syncer {
             root: OnceLock::new(),
             reading: Mutex::default(),
             skips_import: AtomicBool::new(false),
+            local_history: OnceLock::new(),
         };
+        if is_local_history(settings) {
+            syncer.local_history.get_or_init(|| LocalHistory::NoPlace);
+        }
         state.following(Arc::new(syncer))
     }
 
@@ -248,11 +260,14 @@ impl Syncer {
         setting: Option<SyncSetting>,
         view: &dyn StateView,
     ) -> Result<(), Error> {
-        let (backend, adopted) = match setting {
-            Some(_) => (self.backend(view)?, None),
-            None => adoption::find(self)?.unzip(),
-        };
-        reading.backend = backend;
+        let mut adopted = None;
+        if setting.is_some() {
+            reading.backend = self.backend(view)?;
+        } else if let Some(adoption) = adoption::find(self)? {
+            reading.backend = Some(adoption.backend);
+            reading.owner_has_local_history = adoption.has_local_history;
+            adopted = Some(adoption.text);
+        }
         let Some(backend) = &reading.backend else {
             return Ok(());
         };
@@ -266,7 +281,7 @@ impl Syncer {
             return Ok(());
         }
 
-        let mut snapshot = TfstateSnapshot::parse(&source, &self.workspace, text)?;
+        let mut snapshot = TfstateSnapshot::parse(&source, self, text)?;
         snapshot.compare(&source, view, SyncIntent::Ordinary)?;
         reading.warning = snapshot.warning.take();
         if self.skips_import.load(Ordering::Relaxed) {
@@ -370,6 +385,14 @@ impl Syncer {
 }
 
 impl Upstream for Syncer {
+    fn substitute(
+        &self,
+        state: &State,
+        stored: Result<&dyn StateView, &StateError>,
+    ) -> Option<PathBuf> {
+        self.substitute_for(state, stored)
+    }
+
     /// The secret from which a new state derives its key, or `None` if the key must not be derived.
     ///
     /// Terraform's state has a random lineage, and holds the same secrets as pravo's. The ID of a

@@ -28,6 +28,8 @@ use crate::base::outdated_outputs::OUTDATED_OUTPUTS;
 const LOCAL_INTERVAL: Duration = Duration::from_secs(2);
 /// Terraform's default. A bucket may keep every version.
 const REMOTE_INTERVAL: Duration = Duration::from_secs(20);
+/// For a run whose own state may vanish with its machine.
+const LOCAL_HISTORY_INTERVAL: Duration = Duration::from_secs(5);
 /// A pause is at least this many times as long as the write before it.
 const PAUSE_FACTOR: u32 = 5;
 
@@ -79,11 +81,11 @@ fn write_periodically(
     writer: &dyn StateWriter,
     requests: &mpsc::Receiver<WriteRequest>,
 ) {
-    let interval = session
-        .target
-        .source
-        .remote()
-        .map_or(LOCAL_INTERVAL, |_| REMOTE_INTERVAL);
+    let interval = match session.target.source.remote() {
+        None => LOCAL_INTERVAL,
+        Some(_) if session.syncer.has_local_history() => LOCAL_HISTORY_INTERVAL,
+        Some(_) => REMOTE_INTERVAL,
+    };
     let mut pause = interval;
     let mut written = 0;
     loop {

@@ -182,6 +182,31 @@ impl Plan {
         self.content.commit = commit;
     }
 
+    /// A copy of the state that a saved plan was made from, if that state is only in one checkout.
+    /// The engine only carries it.
+    pub fn carried_state(&self) -> Option<&str> {
+        self.content.carried_state.as_deref()
+    }
+
+    /// See [`Self::carried_state`].
+    pub fn set_carried_state(&mut self, copy: Option<String>) {
+        self.content.carried_state = copy;
+    }
+
+    /// Whether `state` is the one that a saved plan was made from, or a later version of that.
+    ///
+    /// # Errors
+    /// If the state cannot be read.
+    pub fn is_based_on(
+        &self,
+        state: &dyn pravo_model::state::StateView,
+    ) -> Result<bool, pravo_model::state::StateError> {
+        match self.provenance() {
+            Some(provenance) => provenance.is_in(state, &self.content.basis),
+            None => Ok(false),
+        }
+    }
+
     /// The record of what the providers did while a saved plan was made. The engine only carries
     /// it.
     pub fn activity(&self) -> Option<&str> {
@@ -476,6 +501,9 @@ pub(crate) struct Content {
     /// See [`Plan::commit`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) commit: Option<GitCommit>,
+    /// See [`Plan::carried_state`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) carried_state: Option<String>,
     /// See [`Plan::activity`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) activity: Option<String>,

@@ -66,6 +66,10 @@ pub struct Provenance {
     version: Option<Version>,
     /// A digest of the published values.
     published: Option<[u8; 16]>,
+    /// A digest of the lineage and the serial of Terraform's state, if any change of those makes
+    /// the plan stale.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    tfstate: Option<[u8; 16]>,
     /// Whether the plan was read from a file.
     #[serde(skip)]
     pub(crate) is_saved: bool,
@@ -154,8 +158,46 @@ impl Provenance {
             place,
             version,
             published: published(state)?,
+            tfstate: None,
             is_saved: false,
         })
+    }
+
+    /// Makes the plan stale as soon as Terraform's state has another serial. That is necessary if
+    /// `state` is only in this checkout, and so does not have the runs of other checkouts.
+    ///
+    /// # Errors
+    /// If the state cannot be read.
+    pub fn pin_tfstate(&mut self, state: &dyn StateView) -> Result<(), StateError> {
+        self.tfstate = Some(tfstate_version(state)?);
+        Ok(())
+    }
+
+    /// Whether the plan is [pinned](Self::pin_tfstate) to another version of Terraform's state than
+    /// `state` has.
+    ///
+    /// # Errors
+    /// If the state cannot be read.
+    pub fn has_other_tfstate(&self, state: &dyn StateView) -> Result<bool, StateError> {
+        match self.tfstate {
+            Some(pinned) => Ok(pinned != tfstate_version(state)?),
+            None => Ok(false),
+        }
+    }
+
+    /// Whether the plan was made from a state at `place`.
+    pub fn is_for(&self, place: &Place) -> bool {
+        self.place.is_same(place)
+    }
+
+    /// Whether `state` is the one that the plan was made from, or a later version of that.
+    pub(super) fn is_in(&self, state: &dyn StateView, basis: &Basis) -> Result<bool, StateError> {
+        let Some(version) = &self.version else {
+            return Ok(state.last_transaction()?.is_none());
+        };
+        Ok(version.identity == state.project_id()
+            && !self.has_other_import(state)?
+            && version.seen(basis).is_in(state)?)
     }
 
     /// The provenance for the public part of a sealed plan. If a sensitive value is masked in the
@@ -177,7 +219,12 @@ impl Provenance {
     /// # Errors
     /// If it is a different one, or cannot be read.
     pub fn check_state(&self, state: &dyn StateView, place: &Place) -> Result<(), Failure> {
-        if self.place.is_same(place) && self.has_other_import(state)? {
+        // A plan can still be shown in the checkout that has applied it.
+        let version = self.version.as_ref();
+        let is_other_state = version.is_some_and(|one| one.identity != state.project_id());
+        let is_outdated =
+            self.has_other_import(state)? || (is_other_state && self.has_other_tfstate(state)?);
+        if self.place.is_same(place) && is_outdated {
             return Err(Failure::of(stale(OTHER_IMPORT)));
         }
 
@@ -245,7 +292,7 @@ impl Provenance {
         }
 
         let why = match (&self.version, state.last_transaction()?) {
-            _ if self.has_other_import(state)? => OTHER_IMPORT,
+            _ if self.has_other_import(state)? || self.has_other_tfstate(state)? => OTHER_IMPORT,
             (None, Some(_)) => "there was no state when it was made, and there is one now",
             (Some(version), _) if !version.seen(basis).is_in(state)? => {
                 "the state has been replaced by an earlier version of itself"
@@ -363,6 +410,13 @@ fn has_moved(state: &dyn StateView, since: &Version) -> Result<bool, StateError>
         transaction.id > since.transaction
             && StateCommand::of(transaction) == Some(StateCommand::MoveState)
     }))
+}
+
+/// A digest of the version of Terraform's state that `state` has last seen. Unlike other digests,
+/// it does not depend on the state's key.
+fn tfstate_version(state: &dyn StateView) -> Result<[u8; 16], StateError> {
+    let version = AnnotationKey::TerraformState.read(state)?;
+    Ok(digest(&[0; 32], &[&version.unwrap_or_default()], []))
 }
 
 /// A digest of the values that the state publishes. `None` if it has none.

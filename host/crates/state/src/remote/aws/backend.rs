@@ -617,8 +617,8 @@ impl BackendReader for S3 {
         }
     }
 
-    fn updater(&self) -> Option<&dyn BackendUpdater> {
-        Some(self)
+    fn updater(&self) -> &dyn BackendUpdater {
+        self
     }
 
     async fn state(&self) -> Result<Option<Vec<u8>>, StoreFault> {

@@ -1,7 +1,10 @@
 //! Terraform's `azurerm` backend. Terraform looks up the account's access key unless
 //! `use_azuread_auth` is set. pravo does so only if the principal's own roles are not enough.
 
-use std::sync::Arc;
+mod blob;
+mod update;
+
+use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use base64::Engine as _;
@@ -13,9 +16,10 @@ use pravo_files::Environment;
 use pravo_net::azure::{Cloud, account_key, terraform_credentials};
 use pravo_net::login::network::{Network, no_retries};
 
+use self::blob::StateBlob;
 use crate::remote::backend::{
-    BackendReader, BackendSettings, SharedClients, TerraformBackend, download, find, object_path,
-    owner_path, upload,
+    BackendReader, BackendSettings, BackendUpdater, SharedClients, TerraformBackend, download,
+    find, object_path, owner_path, upload,
 };
 use crate::remote::bucket::{BucketPrefix, names_after};
 use crate::remote::http::Connector;
@@ -23,8 +27,8 @@ use crate::remote::names::{endpoint, label, without_credentials};
 use crate::remote::variables::Variables as _;
 use crate::remote::{RemoteStore, StoreFault, root_cause};
 
-/// The settings that are only about writing or waiting, or are obsolete.
-const WITHOUT_EFFECT: [&str; 3] = ["snapshot", "timeout_seconds", "use_microsoft_graph"];
+/// The settings that are only about waiting, or are obsolete.
+const WITHOUT_EFFECT: [&str; 2] = ["timeout_seconds", "use_microsoft_graph"];
 
 /// OpenTofu's settings for encryption, with their variables. It misspells one of them.
 const ENCRYPTION: [(&str, &str); 2] = [
@@ -74,6 +78,13 @@ pub(in crate::remote) struct Azure {
     /// What comes before the name of a workspace.
     workspaces: String,
     server: String,
+    blob: StateBlob,
+    /// What comes before the suffix of a copy.
+    copies: String,
+    /// Whether the blob gets a snapshot before each write.
+    takes_snapshots: bool,
+    /// The ID of the lease, while this run holds it.
+    lease: Mutex<Option<String>>,
 }
 
 pub(in crate::remote) fn open(
@@ -106,7 +117,8 @@ pub(in crate::remote) fn open(
     let name = settings.required("container_name")?;
     let key = settings.required("key")?;
     // Terraform lists every blob that starts with `KEYenv:` as a workspace.
-    let owner = owner_path(&format!("{key}@{workspace}"))?;
+    let copies = format!("{key}@{workspace}");
+    let owner = owner_path(&copies)?;
     let workspaces = format!("{key}env:");
     let key = object_path(&if workspace == TerraformBackend::DEFAULT_WORKSPACE {
         key
@@ -135,10 +147,12 @@ pub(in crate::remote) fn open(
     let builder = MicrosoftAzureBuilder::new()
         .with_account(label("account", &account)?)
         .with_container_name(&name);
+    let connector = Connector::new(&network);
+    let blob = StateBlob::new(connector.client().clone(), &url, &account, &name, &key)?;
     let builder = builder
         .with_endpoint(endpoint(&url)?.to_owned())
         .with_retry(no_retries())
-        .with_http_connector(Connector::new(&network));
+        .with_http_connector(connector);
     let container = |credentials| {
         builder
             .clone()
@@ -167,6 +181,11 @@ pub(in crate::remote) fn open(
         owner,
         workspaces,
         server,
+        blob,
+        copies,
+        takes_snapshots: settings.flag("snapshot")?
+            || environment.flag("ARM_SNAPSHOT") == Some(true),
+        lease: Mutex::default(),
     })
 }
 
@@ -232,5 +251,9 @@ impl BackendReader for Azure {
             .get(&Attribute::Metadata(LOCK.into()))
             .filter(|lock| !lock.is_empty());
         Ok(lock.map(|lock| STANDARD.decode(lock.as_bytes()).unwrap_or_default()))
+    }
+
+    fn updater(&self) -> &dyn BackendUpdater {
+        self
     }
 }

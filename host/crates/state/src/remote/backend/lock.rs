@@ -10,13 +10,16 @@ use pravo_model::state::{StateError, StateErrorKind};
 use serde::{Deserialize, Serialize};
 
 use super::{BackendReader, TerraformBackend};
-use crate::crypto::random_id;
+use crate::crypto::random;
 use crate::error::{printable, state_error};
 use crate::holder::Holder;
 use crate::remote::{StoreClient, StoreFault};
 
 /// What pravo writes into a lock's description in place of Terraform's version.
 const PROGRAM: &str = "pravo";
+
+/// How the `Info` of a lock starts that was taken for a [`LockHolder::SharedState`].
+const SHARED_STATE_INFO: &str = "pravo is changing its state ";
 
 /// Write access to a state in one kind of backend. Each method may be repeated after a lost
 /// response.
@@ -26,6 +29,11 @@ pub(crate) trait BackendUpdater: Send + Sync {
     async fn take_lock(&self, claim: &LockClaim) -> Result<Option<Vec<u8>>, StoreFault>;
     /// Releases the lock of `claim`, and leaves any other lock alone.
     async fn release_lock(&self, claim: &LockClaim) -> Result<(), StoreFault>;
+    /// Releases the lock that has this ID, in a backend where a lock cannot be read without taking
+    /// it. Returns whether there was such a lock, or `None` in the other backends.
+    async fn release_unread_lock(&self, _id: &str) -> Result<Option<bool>, StoreFault> {
+        Ok(None)
+    }
     /// Returns `false`, and writes nothing, unless the state is still `previous`.
     async fn replace_state(&self, previous: Option<&str>, text: &str) -> Result<bool, StoreFault>;
     /// Deletes the state and its owner file, if they exist.
@@ -61,6 +69,31 @@ pub(super) fn describe(description: &[u8]) -> String {
     }
 }
 
+/// The ID in the description of a lock, which is empty if that cannot be read.
+pub(crate) fn lock_id(description: &[u8]) -> String {
+    let description: Description = serde_json::from_slice(description).unwrap_or_default();
+    description.id
+}
+
+/// The description of a lock with another ID, for the backends that assign the ID themselves.
+pub(crate) fn with_lock_id(description: &[u8], id: &str) -> String {
+    let description = Description {
+        id: id.to_owned(),
+        ..serde_json::from_slice(description).unwrap_or_default()
+    };
+    serde_json::json!(description).to_string()
+}
+
+/// On whose behalf pravo takes Terraform's lock.
+#[derive(Clone, Copy, Debug)]
+pub enum LockHolder<'a> {
+    /// The state of pravo that has this ID, and whose own lock keeps out every other run of pravo.
+    SharedState(&'a str),
+    /// A run whose history is only in its checkout. A copy of that checkout has the same state ID,
+    /// so no run may conclude that such a lock is left over.
+    Checkout,
+}
+
 /// A lock that this run wants or holds.
 pub(crate) struct LockClaim {
     pub(crate) description: String,
@@ -72,7 +105,13 @@ impl LockClaim {
     /// own lock, so the other run has been killed, or is only waiting to write what this run will
     /// write too.
     pub(crate) fn may_replace(&self, held: &[u8]) -> bool {
-        serde_json::from_slice(held).is_ok_and(|held: Description| held.info == self.info)
+        self.info.starts_with(SHARED_STATE_INFO)
+            && serde_json::from_slice(held).is_ok_and(|held: Description| held.info == self.info)
+    }
+
+    /// Whether `held` is this very lock, perhaps with an ID that the backend has assigned.
+    pub(crate) fn is(&self, held: &[u8]) -> bool {
+        with_lock_id(held, "") == with_lock_id(self.description.as_bytes(), "")
     }
 }
 
@@ -83,35 +122,55 @@ pub struct TerraformLock {
 }
 
 impl TerraformBackend {
-    /// Prepares a lock on behalf of the state of pravo that has this ID. Returns `None` if pravo
-    /// cannot lock this kind of backend.
+    /// Prepares a lock, which is not taken yet.
     ///
     /// # Errors
     /// If the system has no source of randomness.
     pub fn lock_for(
         &self,
-        state: &str,
+        holder: LockHolder<'_>,
         environment: &Environment,
-    ) -> Result<Option<TerraformLock>, StateError> {
-        if self.0.objects.updater().is_none() {
-            return Ok(None);
-        }
+    ) -> Result<TerraformLock, StateError> {
+        let description = Description::new(holder, self.place(), environment)?;
         let claim = LockClaim {
-            description: TerraformLock::description(state, self.place(), environment)?,
-            info: info(state),
+            description: serde_json::json!(description).to_string(),
+            info: description.info,
         };
-        Ok(Some(TerraformLock {
+        Ok(TerraformLock {
             client: self.0.clone(),
             claim: Arc::new(claim),
-        }))
+        })
     }
 }
 
-fn info(state: &str) -> String {
-    format!(
-        "pravo is changing its state {state}. If it was killed, run pravo state sync-tfstate, \
-         because this state may be out of date."
-    )
+impl Description {
+    fn new(
+        holder: LockHolder<'_>,
+        place: &str,
+        environment: &Environment,
+    ) -> Result<Self, StateError> {
+        let origin = Holder::new("", environment)?.origin;
+        let info = match holder {
+            LockHolder::SharedState(state) => format!(
+                "{SHARED_STATE_INFO}{state}. If it was killed, run pravo state sync-tfstate, \
+                 because this state may be out of date."
+            ),
+            LockHolder::Checkout => "pravo is changing this state. If it was killed, its last \
+                                     results may be only in its checkout, so release the lock there."
+                .to_owned(),
+        };
+        // Azure accepts only a UUID as the ID of a lease.
+        let id = uuid::Builder::from_random_bytes(random()?).into_uuid();
+        Ok(Self {
+            id: id.to_string(),
+            operation: "OperationTypeApply".to_owned(),
+            info,
+            who: format!("{}@{}", origin.user, origin.host),
+            version: PROGRAM.to_owned(),
+            created: humantime::format_rfc3339_nanos(SystemTime::now()).to_string(),
+            path: place.to_owned(),
+        })
+    }
 }
 
 impl TerraformLock {
@@ -120,20 +179,11 @@ impl TerraformLock {
     /// # Errors
     /// If the system has no source of randomness.
     pub fn description(
-        state: &str,
+        holder: LockHolder<'_>,
         place: &str,
         environment: &Environment,
     ) -> Result<String, StateError> {
-        let origin = Holder::new("", environment)?.origin;
-        let description = Description {
-            id: random_id()?,
-            operation: "OperationTypeApply".to_owned(),
-            info: info(state),
-            who: format!("{}@{}", origin.user, origin.host),
-            version: PROGRAM.to_owned(),
-            created: humantime::format_rfc3339_seconds(SystemTime::now()).to_string(),
-            path: place.to_owned(),
-        };
+        let description = Description::new(holder, place, environment)?;
         Ok(serde_json::json!(description).to_string())
     }
 
@@ -161,7 +211,7 @@ impl TerraformLock {
     pub fn take(&self) -> Result<(), StateError> {
         let claim = self.claim.clone();
         let held = self.client.run_blocking("lock", |client| async move {
-            let updater = updater(&client)?;
+            let updater = client.objects.updater();
             client
                 .retry("put", "lock", || updater.take_lock(&claim))
                 .await
@@ -177,21 +227,27 @@ impl TerraformLock {
     pub fn release(&self) -> Result<(), StateError> {
         let claim = self.claim.clone();
         self.client.run_blocking("unlock", |client| async move {
-            let updater = updater(&client)?;
+            let updater = client.objects.updater();
             client
                 .retry("delete", "lock", || updater.release_lock(&claim))
                 .await
         })
     }
 
-    /// Releases the lock that has this ID, unless pravo holds it, in which case Terraform's state
-    /// may have to be written first. Returns whether pravo holds the lock, or `None` if there is no
-    /// such lock.
+    /// Releases the lock that has this ID, unless pravo holds it for a shared state, in which case
+    /// Terraform's state may have to be written first. Returns whether that is so, or `None` if
+    /// there is no such lock.
     ///
     /// # Errors
     /// If the backend fails.
     pub fn force_release(&self, id: String) -> Result<Option<bool>, StateError> {
         self.client.run_blocking("unlock", |client| async move {
+            let updater = client.objects.updater();
+            let release = || updater.release_unread_lock(&id);
+            if let Some(is_released) = client.retry("delete", "lock", release).await? {
+                return Ok(is_released.then_some(false));
+            }
+
             let held = client
                 .retry("get", "lock", || client.objects.lock())
                 .await?;
@@ -200,13 +256,12 @@ impl TerraformLock {
             if id.is_empty() || description.id != id {
                 return Ok(None);
             }
-            let is_own = description.version == PROGRAM;
+            let is_own = description.info.starts_with(SHARED_STATE_INFO);
             if !is_own {
                 let claim = LockClaim {
                     description: String::from_utf8_lossy(&held).into_owned(),
                     info: description.info,
                 };
-                let updater = updater(&client)?;
                 client
                     .retry("delete", "lock", || updater.release_lock(&claim))
                     .await?;
@@ -225,7 +280,7 @@ impl TerraformLock {
         text: String,
     ) -> Result<bool, StateError> {
         self.client.run_blocking("write", |client| async move {
-            let updater = updater(&client)?;
+            let updater = client.objects.updater();
             let replace = || updater.replace_state(previous.as_deref(), &text);
             client.retry("put", "state", replace).await
         })
@@ -238,7 +293,7 @@ impl TerraformLock {
     /// If the backend fails.
     pub fn delete_state(&self) -> Result<(), StateError> {
         self.client.run_blocking("delete", |client| async move {
-            let updater = updater(&client)?;
+            let updater = client.objects.updater();
             client
                 .retry("delete", "state", || updater.delete_state())
                 .await
@@ -254,7 +309,7 @@ impl TerraformLock {
         let name = self
             .client
             .run_blocking("keep a copy of", |client| async move {
-                let updater = updater(&client)?;
+                let updater = client.objects.updater();
                 client
                     .retry("put", "copy", || updater.keep_copy(&suffix, &text))
                     .await
@@ -270,7 +325,7 @@ impl TerraformLock {
     pub fn copies(&self, start: &'static str) -> Result<Vec<(String, String)>, StateError> {
         self.client
             .run_blocking("read the copies of", move |client| async move {
-                let updater = updater(&client)?;
+                let updater = client.objects.updater();
                 client.retry("get", "copy", || updater.copies(start)).await
             })
     }
@@ -282,15 +337,10 @@ impl TerraformLock {
     pub fn replace_copy(&self, suffix: String, text: String) -> Result<(), StateError> {
         self.client
             .run_blocking("write a copy of", |client| async move {
-                let updater = updater(&client)?;
+                let updater = client.objects.updater();
                 client
                     .retry("put", "copy", || updater.replace_copy(&suffix, &text))
                     .await
             })
     }
-}
-
-fn updater(client: &StoreClient<dyn BackendReader>) -> Result<&dyn BackendUpdater, StoreFault> {
-    let unsupported = || StoreFault::Refused("pravo cannot write to this backend".to_owned());
-    client.objects.updater().ok_or_else(unsupported)
 }

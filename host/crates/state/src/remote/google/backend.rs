@@ -1,5 +1,7 @@
 //! Terraform's `gcs` backend.
 
+mod update;
+
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -7,12 +9,14 @@ use object_store::gcp::GoogleCloudStorage;
 use object_store::path::Path;
 use pravo_files::Environment;
 
+use super::json_api::JsonApi;
 use super::{GoogleSource, store};
 use crate::remote::backend::{
-    BackendReader, BackendSettings, SharedClients, at_server, download, object_path, owner_path,
-    upload,
+    BackendReader, BackendSettings, BackendUpdater, SharedClients, at_server, download,
+    object_path, owner_path, upload,
 };
 use crate::remote::bucket::{BucketPrefix, names_after};
+use crate::remote::http::Connector;
 use crate::remote::names::{label, without_credentials};
 use crate::remote::variables::Variables as _;
 use crate::remote::{RemoteStore, StoreFault, root_cause};
@@ -93,24 +97,20 @@ pub(in crate::remote) fn open(
     let server = url.as_deref().map(without_credentials);
 
     let delegates = settings.list("impersonate_service_account_delegates")?;
-    let kms_key = settings
-        .text_or(
-            "kms_encryption_key",
-            &environment,
-            &["GOOGLE_KMS_ENCRYPTION_KEY"],
-        )?
-        .map(|name| {
-            name.try_into()
-                .map_err(|_| "kms_encryption_key is not valid")
-        })
-        .transpose()?;
+    let kms_key = settings.text_or(
+        "kms_encryption_key",
+        &environment,
+        &["GOOGLE_KMS_ENCRYPTION_KEY"],
+    )?;
+    let through_json_api =
+        |connector: Connector| connector.behind(|client| JsonApi { client, kms_key });
     let bucket = shared.client(|| {
         store(
             label("bucket", &name)?,
             url,
             source,
             &delegates,
-            kms_key,
+            through_json_api,
             &environment,
         )?
         .map_err(|error| root_cause(&error))
@@ -165,6 +165,10 @@ impl BackendReader for Gcs {
     }
 
     async fn lock(&self) -> Result<Option<Vec<u8>>, StoreFault> {
-        download(&self.bucket, &self.lock).await
+        Ok(self.read_lock().await?.map(|lock| lock.description))
+    }
+
+    fn updater(&self) -> &dyn BackendUpdater {
+        self
     }
 }

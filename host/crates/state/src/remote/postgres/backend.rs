@@ -149,8 +149,8 @@ impl BackendReader for Pg {
          and DELETE, and USAGE on the sequence public.global_states_id_seq."
     }
 
-    fn updater(&self) -> Option<&dyn BackendUpdater> {
-        Some(self)
+    fn updater(&self) -> &dyn BackendUpdater {
+        self
     }
 
     async fn state(&self) -> Result<Option<Vec<u8>>, StoreFault> {

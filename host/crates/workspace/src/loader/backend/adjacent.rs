@@ -13,6 +13,7 @@ use pravo_tfstate::{Backend, BackendKind};
 
 use super::binding::BackendBinding;
 use super::init_file::InitFile;
+use super::local_history;
 use super::workspace_states::WorkspaceNames;
 use super::{backend_of, declared};
 use crate::base::store::is_same_place;
@@ -71,7 +72,10 @@ impl AdjacentStore for Backend {
                 .or(environment.text("PG_TABLE_NAME"))
                 .unwrap_or("states")
                 .to_owned()),
-            kind => Err(format!(
+            BackendKind::Http => local_history::http_address(self, environment)
+                .map(|address| local_history::file_for(&address))
+                .ok_or_else(|| "the backend's address is not set to a URL".to_owned()),
+            kind @ BackendKind::Other(_) => Err(format!(
                 "pravo cannot keep its state in this backend {}",
                 kind.name().escape_debug()
             )),
@@ -168,15 +172,43 @@ impl Loader {
         let Some((backend, extension)) = file.followed().zip(file.pravo) else {
             return Ok(settings);
         };
-        if root.project().is_some() && extension.block != declared(root) {
-            return Err(needs_init(
-                "the backend block has changed since the last init",
-            ));
+        if root.project().is_some() {
+            self.require_same_block(root, extension.block)?;
         }
         if settings.state.location == StateSettings::default().location {
             settings.state = self.adjacent_settings(&backend, root.workspace(), settings.state)?;
         }
         Ok(settings)
+    }
+
+    /// Fails unless the `backend` block is as it was `saved` by the last `init`.
+    ///
+    /// A setting whose variable has no value in this run cannot name another state, so it keeps the
+    /// value that it had then.
+    fn require_same_block(&self, root: &Root, mut saved: Option<Backend>) -> Result<(), Error> {
+        let mut now = declared(root);
+        let block = root.project().and_then(|tree| tree.module.backend.as_ref());
+        if let (Some(block), Some(saved), Some(now)) = (block, &mut saved, &mut now) {
+            for name in block.computed.keys() {
+                let then = saved.settings.remove(&**name);
+                let value = now.settings.remove(&**name);
+                if value.is_some() && value != then && !self.terraform.ignores_backend_variables {
+                    let summary = format!("the backend's {name} has changed since the last init");
+                    let error = Diagnostic::error(codes::INIT_NEEDED, summary);
+                    return Err(Error::of(error.with_help(message!(
+                        "pass the same variables as to init; to use another state, run {} in \
+                         Terraform mode with -reconfigure and the new variables",
+                        Message::from(Mention::TerraformInit)
+                    ))));
+                }
+            }
+        }
+        if saved == now {
+            return Ok(());
+        }
+        Err(needs_init(
+            "the backend block has changed since the last init",
+        ))
     }
 
     /// Opens the adjacent state of a workspace, with the keys and timeouts of `state`.

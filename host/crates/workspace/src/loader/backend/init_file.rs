@@ -165,6 +165,15 @@ pub(crate) fn backend_block(loader: &Loader) -> Result<Option<Backend>, Error> {
     Ok(block.as_ref().map(of_block))
 }
 
+/// Like [`backend_block`], but fails unless all of its settings have values.
+pub(crate) fn complete_backend_block(loader: &Loader) -> Result<Option<Backend>, Error> {
+    let reader = loader.in_workspace(None)?.reader()?;
+    let block = reader
+        .with_tree_options(Options::for_reading_state)
+        .complete_backend()?;
+    Ok(block.as_ref().map(of_block))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -6,6 +6,7 @@
 //! | What has the last `init` saved? | `init_file` |
 //! | Which backend does pravo's state stand for? | `binding` |
 //! | When is pravo's state next to Terraform's? | `adjacent` |
+//! | Where is pravo's state if it cannot be there? | `local_history` |
 //! | Which name does that state have in a workspace? | `workspace_states` |
 //! | Who owns a state that was copied to another key? | `copies` |
 
@@ -13,21 +14,26 @@ pub(crate) mod adjacent;
 pub(crate) mod binding;
 pub(crate) mod copies;
 pub(crate) mod init_file;
+pub(crate) mod local_history;
 pub(crate) mod workspace_states;
+
+use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, FileId, message};
 use pravo_files::Environment;
 use pravo_model::Path;
 use pravo_specification::Root;
+use pravo_state::LockHolder;
 use pravo_terraform::config::{self, constant};
 use pravo_terraform::hcl::syntax::{self, Attribute};
 use pravo_terraform::hcl::value::Value;
 use pravo_terraform::values::{MarkedPaths, to_model};
 use pravo_tfstate::target::TfstateTarget;
-use pravo_tfstate::{Backend, BackendKind, TfstateSource};
+use pravo_tfstate::{Backend, BackendKind, StateCipher, TfstateSource};
 use serde_json::Value as Json;
 
 use self::init_file::InitFile;
+use super::encryption::ProjectEncryption;
 use crate::base::advice::let_terraform_fetch;
 use crate::base::values::to_json;
 use crate::loader::context::RootContext;
@@ -36,10 +42,11 @@ use crate::{Error, Loader};
 pub(crate) const MAX_SETTINGS_BYTES: u64 = 1 << 20;
 
 /// The settings whose value in `NAME=VALUE` is an expression. All others are strings.
-const STRUCTURED: [&str; 6] = [
+const STRUCTURED: [&str; 7] = [
     "assume_role",
     "assume_role_with_web_identity",
     "endpoints",
+    "headers",
     "impersonate_service_account_delegates",
     "shared_config_files",
     "shared_credentials_files",
@@ -57,31 +64,45 @@ impl Loader {
             .environment()
             .clone()
             .with_working_directory(self.directory());
-        self.open_backend_in(&environment, backend, workspace)
+        let cipher = self.encryption_for_backend()?.own_state.clone();
+        self.open_source(&environment, backend, workspace, cipher)
     }
 
-    /// Prepares to lock and write Terraform's state on behalf of pravo's, which has the ID `state`.
+    /// Prepares to lock and write Terraform's state.
     pub(crate) fn open_target(
         &self,
         backend: Backend,
         workspace: &str,
-        state: &str,
+        holder: LockHolder<'_>,
     ) -> Result<TfstateTarget, Error> {
         let open = |backend: &Backend| self.open_backend(backend, workspace);
-        Ok(TfstateTarget::open(
-            backend,
-            open,
-            state,
-            self.environment(),
-        )?)
+        let target = TfstateTarget::open(backend, open, holder, self.environment())?;
+        if target.backend.kind.stores_other_files() {
+            return Ok(target);
+        }
+        let copies = local_history::file_for(&target.source.place()) + ".tfstate";
+        local_history::create_directory(self)?;
+        Ok(target.with_local_copies(self.directory(), copies.as_ref()))
     }
 
-    /// Like [`Loader::open_backend`], with another environment for the login.
+    /// Like [`Loader::open_backend`], for the state of another root. The login comes from
+    /// `environment`.
     pub(crate) fn open_backend_in(
         &self,
         environment: &Environment,
         backend: &Backend,
         workspace: &str,
+    ) -> Result<TfstateSource, Diagnostic> {
+        let cipher = self.encryption_for_backend()?.other_states.clone();
+        self.open_source(environment, backend, workspace, cipher)
+    }
+
+    fn open_source(
+        &self,
+        environment: &Environment,
+        backend: &Backend,
+        workspace: &str,
+        cipher: Arc<StateCipher>,
     ) -> Result<TfstateSource, Diagnostic> {
         backend.open(
             workspace,
@@ -89,7 +110,17 @@ impl Loader {
             || self.scope(),
             &self.services.logins(),
             environment,
+            cipher,
         )
+    }
+
+    /// Like [`Loader::encryption`], for a caller that has no sources to show with an error.
+    fn encryption_for_backend(&self) -> Result<Arc<ProjectEncryption>, Diagnostic> {
+        self.encryption().map_err(|error| {
+            let first = error.diagnostics.first();
+            Diagnostic::error(pravo_terraform::encryption::CODE, error.reason())
+                .with_help(first.map(|first| first.help.clone()).unwrap_or_default())
+        })
     }
 }
 
@@ -104,15 +135,27 @@ pub(crate) fn backend_of(
     let project = root.project();
     let declared = declared(root);
     if !options.is_empty() {
+        require_resolved(root)?;
         return completed(declared, options, context);
     }
     match (declared, initialised(context)?) {
+        (Some(declared), None) => require_resolved(root).map(|()| declared),
         (Some(declared), Some(initialised)) => agreed(&declared, initialised),
         (None, Some(initialised)) if project.is_some() => Err(disagreement(&format!(
             "it uses {}, and there is no backend block",
             initialised.kind.name()
         ))),
         (declared, initialised) => Ok(declared.or(initialised).unwrap_or_default()),
+    }
+}
+
+/// Fails if a setting of the `backend` block has no value. Without that setting, the block could
+/// name another state.
+fn require_resolved(root: &Root) -> Result<(), Error> {
+    let block = root.project().and_then(|tree| tree.module.backend.as_ref());
+    match block.and_then(|block| block.unresolved.values().next()) {
+        Some(error) => Err(Error::new(vec![error.clone()], root.sources().clone())),
+        None => Ok(()),
     }
 }
 

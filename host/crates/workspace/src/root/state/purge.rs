@@ -78,9 +78,10 @@ impl AttributePurge {
         let names = self.names();
 
         // The copies come first, because only the history tells a later run what to purge.
-        let id = state.view()?.project_id();
+        // Whether the state is synced is known only after a view.
+        state.view()?;
         if let Some(syncer) = Syncer::active(state)
-            && let Err(error) = syncer.purge_copies(&id, &self.in_copies)
+            && let Err(error) = syncer.purge_copies(&self.in_copies)
         {
             let summary = format!("{names} may still be in the copies of Terraform's state");
             loader.warn(&[Diagnostic::warning(CODE, summary)

@@ -63,6 +63,9 @@ pub(crate) fn of(
         )
     })?;
     let mut provenance = Provenance::new(u128::from_le_bytes(id), state, place(workspace))?;
+    if crate::sync::has_local_history(&workspace.store) {
+        provenance.pin_tfstate(state)?;
+    }
     let (tags, _) = codec::decode(plan.tags())?;
     let root = workspace.root();
     let usage = root.tag_usage();

@@ -1,5 +1,6 @@
 //! Writing and reading saved plans.
 
+mod carried_state;
 pub(crate) mod codec;
 mod sealing;
 mod tags;
@@ -72,12 +73,17 @@ pub(crate) fn decode_plan(
     file: &Path,
     parts: PlanParts,
 ) -> Result<Plan, Error> {
+    // The variables with which the plan has selected its backend are inside the plan.
+    let loader = &loader.clone().ignoring_backend_variables();
     if Keys::is_encrypted(&bytes) {
-        bytes = loader
-            .open_state()?
-            .store()
-            .keys()
-            .decrypt(bytes, &format!("the plan {}", file.display()))?;
+        bytes = decrypt_plan(loader, bytes, file)?;
+    } else if parts == PlanParts::All && loader.encryption()?.refuses_plain_plans {
+        let summary = format!(
+            "the plan {} is not encrypted, which the `encryption` block does not allow",
+            file.display()
+        );
+        let error = Diagnostic::error("plan.file", summary);
+        return Err(Error::of(error.with_help(save_new_plan())));
     }
     let unreadable = |error| {
         let help = advice_for_source_file(file).map_or_else(save_new_plan, Message::from);
@@ -97,6 +103,20 @@ pub(crate) fn decode_plan(
     }
 }
 
+/// Decrypts a plan with the passphrases of OpenTofu's `plan` block, or else with the state's keys.
+fn decrypt_plan(loader: &Loader, bytes: Vec<u8>, file: &Path) -> Result<Vec<u8>, Error> {
+    let what = format!("the plan {}", file.display());
+    let with_state_keys = |bytes| Ok(loader.open_state()?.store().keys().decrypt(bytes, &what)?);
+    let encryption = loader.encryption()?;
+    let Some(passphrases) = &encryption.plan else {
+        return with_state_keys(bytes);
+    };
+    match Keys::of_opentofu(passphrases).decrypt(bytes.clone(), &what) {
+        Err(_) if passphrases.current.is_none() => with_state_keys(bytes),
+        decrypted => Ok(decrypted?),
+    }
+}
+
 impl Workspace {
     /// Fails if a plan would be saved in plain text, and that is forbidden.
     pub fn allow_saving(&self) -> Result<(), Error> {
@@ -108,8 +128,8 @@ impl Workspace {
         write_plan_file(&self.loader, file, &self.encode_plan(plan)?)
     }
 
-    /// Encodes a plan for a file. It is encrypted as a whole if the state is, and is otherwise
-    /// sealed if the state has a key for that. Only an encrypted file gets no rule that keeps it
+    /// Encodes a plan for a file. It is encrypted as a whole if the state is or OpenTofu's would be,
+    /// and is otherwise sealed if the state has a key for that. Only an encrypted file gets no rule that keeps it
     /// out of Git.
     pub(crate) fn encode_plan(&self, plan: &CheckedPlan) -> Result<EncodedPlan, Error> {
         self.allow_saving()?;
@@ -125,8 +145,12 @@ impl Workspace {
         let is_empty = view.last_transaction()?.is_none();
         let state_key = view.key();
         drop(view);
+        carried_state::attach(&mut plan, &self.store)?;
 
-        let keys = self.store.keys();
+        let encryption = self.loader.encryption()?;
+        let plan_keys = encryption.plan.as_ref().map(Keys::of_opentofu);
+        let plan_keys = plan_keys.filter(|keys| !keys.is_empty());
+        let keys = plan_keys.as_ref().unwrap_or(self.store.keys());
         if !keys.is_empty() {
             return Ok(EncodedPlan {
                 bytes: keys.encrypt(into_bytes(plan)?)?,
@@ -139,7 +163,7 @@ impl Workspace {
             None
         } else if Syncer::active(&self.store).is_some() {
             // The view may have its transactions from Terraform's state alone.
-            self.store.plan_key()?
+            carried_state::plan_key(&self.store)?
         } else {
             Some(PlanKey::of_state(&state_key))
         };

@@ -12,7 +12,7 @@ use pravo_model::state::StateStore as _;
 use pravo_secrets::classifier::has_password;
 use pravo_state::PlanKey;
 
-use super::{codec, into_bytes, tags};
+use super::{carried_state, codec, into_bytes, tags};
 use crate::base::advice::save_new_plan;
 use crate::parameters::saved::SavedVariables;
 use crate::run::plan::provenance;
@@ -105,7 +105,7 @@ fn open_with_state_of(
 ) -> Result<Vec<u8>, Error> {
     let state = loader.open_state()?;
     let store = state.store();
-    let key = store.plan_key()?;
+    let key = carried_state::plan_key(store)?;
     if let Some(plan) = key.and_then(|key| key.open(file.public, file.sealed)) {
         return Ok(plan);
     }

@@ -11,7 +11,7 @@ use pravo_engine::{Difference, Known, Outline, PUBLISH, Plan, Wanted};
 use pravo_model::settings::StateSettings;
 use pravo_specification::load::Tags;
 
-use super::codec;
+use super::{carried_state, codec};
 use crate::parameters::saved::SavedVariables;
 use crate::parameters::tags;
 use crate::parameters::workspaces::{DEFAULT, WorkspaceSelection};
@@ -25,6 +25,9 @@ impl Loader {
         let (tags, variables) = codec::decode(plan.tags())?;
         let loader = with_saved_selection(self, plan, variables)?;
         if plan.provenance().is_some() {
+            if plan.carried_state().is_some() {
+                carried_state::adopt(&with_saved_tags(&loader, &tags)?, plan)?;
+            }
             open(&loader, plan, &tags).await
         } else {
             with_saved_tags(&loader, &tags)?.open_with(plan.is_destroy())

@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use md5::{Digest as _, Md5};
-use object_store::Attribute;
+use object_store::{Attribute, PutMode};
 
 use super::services::LockTable;
 use super::update::json_upload;
@@ -129,7 +129,14 @@ impl S3 {
                     .await?;
                 if written.is_none() {
                     // An upload that timed out may have arrived since the download.
+                    let rejected = found.version.take();
                     found = Download::of(stored).await?;
+
+                    // Some servers other than AWS reject even a condition that holds.
+                    if self.server.is_some() && found.version == rejected {
+                        let mode = PutMode::Overwrite;
+                        written = self.upload_as(stored, mode, previous, next).await?;
+                    }
                 }
             }
             if found.bytes == next {
@@ -151,6 +158,8 @@ impl S3 {
     }
 
     /// Uploads `next`. Returns `None` unless the stored state has the expected version.
+    ///
+    /// Terraform sends no condition, so a server that has none gets the same plain upload.
     async fn upload(
         &self,
         stored: &StateObjects,
@@ -158,7 +167,24 @@ impl S3 {
         previous: &[u8],
         next: &[u8],
     ) -> Result<Option<Version>, StoreFault> {
-        let mut options = json_upload(expecting(expected.as_ref()), &self.state_tags);
+        let condition = expecting(expected.as_ref());
+        match self.upload_as(stored, condition, previous, next).await {
+            Err(StoreFault::Unimplemented(_)) => {
+                self.upload_as(stored, PutMode::Overwrite, previous, next)
+                    .await
+            }
+            written => written,
+        }
+    }
+
+    async fn upload_as(
+        &self,
+        stored: &StateObjects,
+        mode: PutMode,
+        previous: &[u8],
+        next: &[u8],
+    ) -> Result<Option<Version>, StoreFault> {
+        let mut options = json_upload(mode, &self.state_tags);
         if self.lock_table.is_some() {
             let name = Attribute::Metadata(REPLACES.into());
             options.attributes.insert(name, digest(previous).into());

@@ -4,11 +4,12 @@ use std::sync::atomic::Ordering;
 
 use async_trait::async_trait;
 use object_store::path::Path;
-use object_store::{Attribute, Attributes, ObjectStoreExt as _, PutMode, PutOptions, TagSet};
+use object_store::{Attribute, Attributes, PutMode, PutOptions, TagSet};
 
 use super::{S3, StateObjects};
-use crate::remote::backend::{BackendUpdater, LockClaim, download, find, object_path};
-use crate::remote::bucket::names_after;
+use crate::remote::backend::{
+    BackendUpdater, LockClaim, copies, copy_path, delete, download, find,
+};
 use crate::remote::uploads::expecting;
 use crate::remote::{StoreFault, Version};
 
@@ -22,10 +23,6 @@ pub(super) fn json_upload(mode: PutMode, tags: &TagSet) -> PutOptions {
 }
 
 impl StateObjects {
-    fn copy_key(&self, suffix: &str) -> Result<Path, StoreFault> {
-        object_path(&format!("{}{suffix}", self.state)).map_err(StoreFault::Refused)
-    }
-
     async fn read(&self, key: &Path) -> Result<Option<(Vec<u8>, Version)>, StoreFault> {
         let Some(found) = find(&self.bucket, key).await? else {
             return Ok(None);
@@ -35,13 +32,6 @@ impl StateObjects {
             version: found.meta.version.clone(),
         };
         Ok(Some((found.bytes().await?.into(), version)))
-    }
-
-    async fn delete(&self, key: &Path) -> Result<(), StoreFault> {
-        match self.bucket.delete(key).await {
-            Err(object_store::Error::NotFound { .. }) => Ok(()),
-            deleted => Ok(deleted?),
-        }
     }
 
     /// Uploads a JSON object, and returns whether the condition in `mode` held.
@@ -77,6 +67,8 @@ impl S3 {
             return Ok(None);
         }
         match stored.read(&stored.lock).await? {
+            // Only the response was lost.
+            Some((held, _)) if held == own => Ok(None),
             Some((held, _)) if !claim.may_replace(&held) => Ok(Some(held)),
             Some((_, version)) if write(expecting(Some(&version))).await? => Ok(None),
             _ => Err(StoreFault::Unavailable(
@@ -89,7 +81,7 @@ impl S3 {
         let stored = self.stored().await?;
         let held = download(&stored.bucket, &stored.lock).await?;
         if held.is_some_and(|held| held == claim.description.as_bytes()) {
-            stored.delete(&stored.lock).await?;
+            delete(&stored.bucket, &stored.lock).await?;
         }
         Ok(())
     }
@@ -144,34 +136,29 @@ impl BackendUpdater for S3 {
         if let Some(table) = &self.lock_table {
             table.delete_digest(&self.objects.bucket).await?;
         }
-        stored.delete(&stored.state).await?;
-        stored.delete(&stored.owner).await
+        delete(&stored.bucket, &stored.state).await?;
+        delete(&stored.bucket, &stored.owner).await
     }
 
     async fn keep_copy(&self, suffix: &str, text: &str) -> Result<String, StoreFault> {
         let stored = self.stored().await?;
-        let key = stored.copy_key(suffix)?;
-        stored
-            .write_json(&key, text.as_bytes(), PutMode::Create, &self.state_tags)
-            .await?;
+        let key = copy_path(stored.state.as_ref(), suffix)?;
+        let write = |mode| stored.write_json(&key, text.as_bytes(), mode, &self.state_tags);
+        match write(PutMode::Create).await {
+            Err(StoreFault::Unimplemented(_)) => write(PutMode::Overwrite).await?,
+            written => written?,
+        };
         Ok(format!("{}{suffix}", self.objects.state))
     }
 
     async fn copies(&self, start: &str) -> Result<Vec<(String, String)>, StoreFault> {
         let stored = self.stored().await?;
-        let mut copies = Vec::new();
-        for rest in names_after(&stored.bucket, stored.copy_key(start)?.as_ref()).await? {
-            let suffix = format!("{start}{rest}");
-            if let Some(bytes) = download(&stored.bucket, &stored.copy_key(&suffix)?).await? {
-                copies.push((suffix, String::from_utf8_lossy(&bytes).into_owned()));
-            }
-        }
-        Ok(copies)
+        copies(&stored.bucket, stored.state.as_ref(), start).await
     }
 
     async fn replace_copy(&self, suffix: &str, text: &str) -> Result<(), StoreFault> {
         let stored = self.stored().await?;
-        let key = stored.copy_key(suffix)?;
+        let key = copy_path(stored.state.as_ref(), suffix)?;
         stored
             .write_json(&key, text.as_bytes(), PutMode::Overwrite, &self.state_tags)
             .await
