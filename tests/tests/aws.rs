@@ -25,7 +25,7 @@ impl Project {
     fn of(main: &str) -> Option<Self> {
         let project = Self {
             mirror: provider_directory()?,
-            aws: Server::moto_with_bucket_tags()?,
+            aws: Server::adjusted_moto()?,
             sandbox: Sandbox::with(main),
         };
         project.expect(

@@ -141,11 +141,11 @@ impl Server {
         Some(Self::start_moto(&mut Command::new(program("moto_server")?)))
     }
 
-    /// Like [`Self::moto`], for a project whose buckets have tags from the start.
+    /// Like [`Self::moto`], with the changes that `mock_aws.py` describes.
     ///
     /// # Panics
     /// If it does not start.
-    pub fn moto_with_bucket_tags() -> Option<Self> {
+    pub fn adjusted_moto() -> Option<Self> {
         let script = program("moto_server")?.canonicalize().expect("it exists");
         let mut python = Command::new(script.with_file_name("python3"));
         Some(Self::start_moto(

@@ -23,10 +23,7 @@ size: copy.content_length
 
 /// A root, a mock with the roles `deploy` and `audit`, and the key of its user `me`.
 fn start(mode: Mode) -> Option<(Root, Server, [String; 2])> {
-    let (root, moto) = (
-        Root::behind_gateway(mode)?,
-        Server::moto_with_bucket_tags()?,
-    );
+    let (root, moto) = (Root::behind_gateway(mode)?, Server::adjusted_moto()?);
     moto::create_role(&moto, "deploy");
     moto::create_role(&moto, "audit");
     let key = moto::require_signatures(&moto);

@@ -10,7 +10,7 @@ pub const PAGE: &str = "docs/cookbook.md";
 
 fn start() -> Option<(Root, Server)> {
     let root = Root::with_mirrors(&[provider_directory()?]);
-    Some((root, Server::moto_with_bucket_tags()?))
+    Some((root, Server::adjusted_moto()?))
 }
 
 /// The type and the planned attributes of each resource that `command` plans to create. Addresses

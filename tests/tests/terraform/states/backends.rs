@@ -89,7 +89,9 @@ fn other_backends_are_refused_by_name() {
 
 #[test]
 fn s3_is_read_with_a_role_and_both_kinds_of_lock() {
-    let Some(moto) = Server::moto() else { return };
+    let Some(moto) = Server::adjusted_moto() else {
+        return;
+    };
     let url = moto.url();
     let block = format!(
         r#"backend "s3" {{
