@@ -1,5 +1,6 @@
 //! Helpers for the integration tests.
 
+pub mod backends;
 pub mod binaries;
 pub mod cargo;
 pub mod cluster;

@@ -5,11 +5,13 @@ mod choice;
 mod colleagues;
 mod compatibility;
 mod console;
+mod early_values;
 mod enabled;
 mod encryption;
 mod files;
 mod generation;
 mod jobs;
+mod local_history;
 mod missing;
 mod prompts;
 mod reading;
@@ -18,6 +20,7 @@ mod refresh;
 mod renames;
 mod saved;
 mod team;
+mod turns;
 mod twin;
 mod unread;
 mod upgrades;
@@ -26,8 +29,6 @@ mod writes;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::Child;
 
-use pravo_tests::support::moto::placeholder;
-use pravo_tests::support::parts::program;
 use pravo_tests::support::services::Postgres;
 
 use super::*;
@@ -52,6 +53,26 @@ resource "terraform_data" "last" {
 output "names" { value = join(",", var.names) }
 "#;
 
+/// Lets `holder`, which asks for approval, apply while `waiter` waits for its lock. Both must succeed.
+fn approve_while_another_waits(mut holder: Child, mut waiter: Child) {
+    std::thread::sleep(std::time::Duration::from_secs(2));
+    assert_eq!(waiter.try_wait().unwrap(), None);
+    writeln!(holder.stdin.as_mut().unwrap(), "yes").unwrap();
+    assert!(holder.wait_with_output().unwrap().status.success());
+    assert!(waiter.wait_with_output().unwrap().status.success());
+}
+
+/// The options of an apply that waits for a lock.
+fn waiting(letters: &str) -> String {
+    format!("-auto-approve -lock-timeout=5m {}", names(letters))
+}
+
+/// The ID of the lock that an error or a warning names.
+fn lock_id(message: &str) -> &str {
+    let (_, rest) = message.split_once("(lock ").unwrap();
+    rest.split_once(')').unwrap().0
+}
+
 fn project(kind: &str, settings: &str) -> String {
     format!("terraform {{\nbackend \"{kind}\" {{\n{settings}\n}}\n}}\n{CODE}")
 }
@@ -62,106 +83,29 @@ fn names(letters: &str) -> String {
 }
 
 impl Checkout {
-    /// Starts an apply, and waits until it asks for approval, by when it holds the locks.
-    fn asking(&self, program: &str, letters: &str) -> Child {
+    /// Starts an apply with these options. `program` may begin with variables.
+    fn start_apply(&self, program: &str, options: &str) -> Child {
         let mut shell = Command::new("sh");
         shell.args([
             "-c",
-            &format!("exec {program} apply -no-color {}", names(letters)),
+            &format!("exec env {program} apply -no-color {options}"),
         ]);
         shell.current_dir(self.0.path()).envs(environment());
         shell.envs([
             ("CHECKPOINT_DISABLE", "1"),
             ("AWS_EC2_METADATA_DISABLED", "true"),
         ]);
-        let mut child = shell
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .spawn()
-            .unwrap();
+        shell.stdin(Stdio::piped()).stdout(Stdio::piped());
+        shell.spawn().unwrap()
+    }
+
+    /// Starts an apply, and waits until it asks for approval, by when it holds the locks.
+    fn asking(&self, program: &str, letters: &str) -> Child {
+        let mut child = self.start_apply(program, &names(letters));
         let mut lines = BufReader::new(child.stdout.as_mut().unwrap()).lines();
         assert!(lines.any(|line| line.unwrap().starts_with("Plan:")));
         child
     }
-}
-
-fn take_turns(kind: &str, settings: &str) {
-    if program("terraform").is_none() {
-        return;
-    }
-    let [ours, theirs] = [(); 2].map(|()| Checkout::with(&project(kind, settings)));
-    let terraform =
-        |line: &str, letters| theirs.shell(&format!("terraform {line} {}", names(letters)));
-    let pravo = |line: &str, letters| ours.linked(&format!("{line} {}", names(letters)));
-    theirs.shell("terraform init").exits(0);
-    terraform(APPLY, "a").exits(0);
-    ours.linked(MIGRATE).exits(0).says(&[SYNC]);
-    ours.0.pravo(SYNC).exits(0).says(&[".pravo-serial-"]);
-    terraform(IS_CURRENT, "a").exits(0);
-
-    pravo(APPLY, "ab").exits(0);
-    terraform(IS_CURRENT, "ab").exits(0);
-    // This raises the serial, and changes nothing.
-    terraform(APPLY, "ab").exits(0);
-    pravo(IS_CURRENT, "ab").exits(0);
-    terraform(APPLY, "bc")
-        .exits(0)
-        .prints(&["1 added, 1 changed, 1 destroyed"]);
-    pravo(IS_CURRENT, "bc").exits(0);
-    terraform("plan -out=saved", "bc").exits(0);
-    ours.ok(MIGRATE);
-    theirs.shell("terraform apply saved").exits(0);
-    pravo(IS_CURRENT, "bc").exits(0);
-
-    // A failed apply, and a command without variables.
-    pravo(&format!("{APPLY} -var fails=true"), "bcd")
-        .exits(1)
-        .says(&["on request"]);
-    ours.ok("state mv 'terraform_data.all[\"b\"]' 'terraform_data.all[\"e\"]'");
-    let listed = theirs.shell("terraform state list").exits(0).stdout;
-    assert_eq!(listed, ours.ok("state list"));
-    assert!(
-        listed.contains("\"d\"") && listed.contains("\"e\""),
-        "{listed}"
-    );
-    pravo(APPLY, "cde").exits(0);
-    terraform(IS_CURRENT, "cde").exits(0);
-
-    // Each waits for the other's lock.
-    let mut asking = theirs.asking("terraform", "c");
-    pravo(APPLY, "d")
-        .exits(1)
-        .says(&["the Terraform state", "is locked by"]);
-    if kind == "s3" {
-        let planned = pravo("plan", "d").exits(0).says(&["is locked by"]).stderr;
-        asking.kill().unwrap();
-        let id = planned
-            .split("(lock ")
-            .nth(1)
-            .unwrap()
-            .split(')')
-            .next()
-            .unwrap();
-        ours.linked("force-unlock -force other").exits(1);
-        ours.ok(&format!("force-unlock -force {id}"));
-        terraform(IS_CURRENT, "cde").exits(0);
-    }
-    drop(asking.stdin.take());
-    asking.wait_with_output().unwrap();
-    let mut asking = ours.asking("bin/terraform", "c");
-    terraform(APPLY, "d")
-        .exits(1)
-        .says(&["Error acquiring the state lock"]);
-    asking.kill().unwrap();
-    asking.wait().unwrap();
-    ours.0.pravo("state lock --break");
-    pravo(APPLY, "c").exits(0);
-    terraform(IS_CURRENT, "c").exits(0);
-
-    let before = theirs.shell("terraform output").exits(0).stdout;
-    ours.0.pravo(&format!("{SYNC} --off")).exits(0);
-    pravo(APPLY, "f").exits(0);
-    assert_eq!(theirs.shell("terraform output").exits(0).stdout, before);
 }
 
 #[test]
@@ -184,55 +128,6 @@ fn a_block_cannot_move_to_cue_while_terraform_is_kept_current() {
         .pravo("plan")
         .exits(1)
         .says(&["random_pet.a is declared in CUE", "--off"]);
-}
-
-#[test]
-fn in_a_file() {
-    let shared = Sandbox::new();
-    take_turns(
-        "local",
-        &format!("path = \"{}/state\"", shared.path().display()),
-    );
-}
-
-#[test]
-fn in_a_bucket_with_a_lock_file() {
-    let Some(moto) = Server::moto() else { return };
-    take_turns(
-        "s3",
-        &format!("{}key = \"state\"\nuse_lockfile = true", bucket(&moto)),
-    );
-}
-
-#[test]
-fn in_a_bucket_with_a_lock_table() {
-    let Some(moto) = Server::moto() else { return };
-    let headers = format!(
-        "Authorization: {}\r\nContent-Type: application/x-amz-json-1.0\r\nX-Amz-Target: DynamoDB_20120810.CreateTable",
-        placeholder("us-east-1/dynamodb")
-    );
-    let table = r#"{"TableName": "locks", "BillingMode": "PAY_PER_REQUEST",
-        "KeySchema": [{"AttributeName": "LockID", "KeyType": "HASH"}],
-        "AttributeDefinitions": [{"AttributeName": "LockID", "AttributeType": "S"}]}"#;
-    assert_eq!(moto.request("POST", "/", &headers, table).0, 200);
-    let endpoints = format!("endpoints = {{ dynamodb = \"{}\",", moto.url());
-    let settings = bucket(&moto).replace("endpoints = {", &endpoints);
-    take_turns(
-        "s3",
-        &format!("{settings}key = \"state\"\ndynamodb_table = \"locks\""),
-    );
-}
-
-#[test]
-fn in_a_database() {
-    let Some(postgres) = Postgres::start() else {
-        return;
-    };
-    let url = format!(
-        "postgres://pravo:test@127.0.0.1:{}/postgres?sslmode=disable",
-        postgres.port
-    );
-    take_turns("pg", &format!("conn_str = \"{url}\""));
 }
 
 /// A project that began in pravo, with one object.

@@ -28,7 +28,9 @@ fn open(settings: &Json, workspace: &str) -> (TerraformBackend, TerraformLock) {
         &environment,
     )
     .unwrap();
-    let lock = backend.lock_for("id", &environment).unwrap().unwrap();
+    let lock = backend
+        .lock_for(pravo_state::LockHolder::SharedState("id"), &environment)
+        .unwrap();
     (backend, lock)
 }
 

@@ -108,7 +108,9 @@ impl Cloud {
             &environment,
         )
         .unwrap();
-        let lock = backend.lock_for("id", &environment).unwrap().unwrap();
+        let lock = backend
+            .lock_for(pravo_state::LockHolder::SharedState("id"), &environment)
+            .unwrap();
         (backend, lock)
     }
 

@@ -7,7 +7,7 @@ use pravo_tests::support::sandbox::Sandbox;
 use serde_json::Value;
 
 use super::team::{STATE, Team, object};
-use crate::terraform_mode::{APPLY, IS_CURRENT, MIGRATE, bucket};
+use crate::terraform_mode::{APPLY, IS_CURRENT, MIGRATE};
 
 const CODE: &str = r#"
 resource "terraform_data" "db" { input = "one" }
@@ -117,27 +117,6 @@ fn a_new_workspace_of_a_synced_root_is_synced_without_the_variable() {
         team.colleague("workspace select preview").exits(0);
         team.colleague(IS_CURRENT).exits(0);
     }
-}
-
-#[test]
-fn init_warns_about_a_backend_that_cannot_be_synced() {
-    let Some((moto, team)) = Server::moto().zip(Team::with(CODE)) else {
-        return;
-    };
-    // For reading an empty bucket, Google's XML API is the same as that of S3.
-    bucket(&moto);
-    let endpoint = format!("storage_custom_endpoint = \"{}/storage/v1/\"", moto.url());
-    team.use_backend(
-        "gcs",
-        &format!("bucket = \"states\"\naccess_token = \"test\"\n{endpoint}"),
-    );
-    let ran = team.ours("init").exits(0);
-    let text = [ran.stdout, ran.stderr].concat();
-    let warning = text.split_once("Warning");
-    assert!(
-        warning.is_some_and(|(_, rest)| rest.contains("gcs")),
-        "{text}"
-    );
 }
 
 fn follow_to_a_new_key(init: &str) {

@@ -1,92 +1,234 @@
-//! `TF_ENCRYPTION`, which only OpenTofu can obey.
+//! OpenTofu's `encryption` block and `TF_ENCRYPTION`. Either program reads what the other wrote.
 
 use pravo_tests::support::sandbox::Ran;
 
 use super::team::{STATE, Team};
-use crate::terraform_mode::APPLY;
+use crate::terraform_mode::{APPLY, IS_CURRENT};
 
 const PASSWORD: &str = "tangerine-4711";
 const CODE: &str = r#"
 variable "password" { sensitive = true }
 resource "terraform_data" "database" { input = var.password }
 "#;
-const ENCRYPTION: &str = r#"
-key_provider "pbkdf2" "team" { passphrase = "a passphrase for this test" }
-method "aes_gcm" "team" { keys = key_provider.pbkdf2.team }
-state { method = method.aes_gcm.team }
-plan { method = method.aes_gcm.team }
+const METHODS: &str = r#"
+key_provider "pbkdf2" "old" {
+  passphrase = "a passphrase for this test"
+  iterations = 200000
+}
+key_provider "pbkdf2" "new" {
+  passphrase    = "another passphrase for this test"
+  iterations    = 200000
+  hash_function = "sha256"
+  key_length    = 16
+}
+method "aes_gcm" "old" { keys = key_provider.pbkdf2.old }
+method "aes_gcm" "new" { keys = key_provider.pbkdf2.new }
+method "unencrypted" "plain" {}
 "#;
-const REFUSAL: &[&str] = &["TF_ENCRYPTION asks for", "use OpenTofu itself"];
 
-fn with_value(team: &Team, value: &str, line: &str) -> Ran {
-    let variables = format!("TF_ENCRYPTION='{value}' TF_VAR_password={PASSWORD} TF_INPUT=0");
-    team.checkout.shell(&format!("{variables} {line}"))
+/// The blocks that protect the state and plans with a method, and perhaps a fallback.
+fn encryption(method: &str, fallback: Option<&str>) -> String {
+    let fallback = fallback.map(|fallback| format!("fallback {{ method = method.{fallback} }}"));
+    let body = format!("method = method.{method}\n{}", fallback.unwrap_or_default());
+    format!("{METHODS}state {{\n{body}\n}}\nplan {{\n{body}\n}}\n")
 }
 
-fn encrypting(team: &Team, line: &str) -> Ran {
-    with_value(team, ENCRYPTION, line)
+impl Team {
+    fn use_encryption(&self, body: &str) {
+        let block = format!("terraform {{\nencryption {{\n{body}\n}}\n}}\n");
+        self.write("encryption.tf", &block);
+    }
+
+    /// The value is not written to a file, so only a leak puts it there.
+    fn with_password(&self, program: &str, line: &str) -> Ran {
+        let variables = format!("TF_VAR_password={PASSWORD} TF_INPUT=0");
+        self.checkout
+            .shell(&format!("{variables} {program} {line}"))
+    }
+
+    fn opentofu(&self, line: &str) -> Ran {
+        self.with_password("TF_DATA_DIR=.colleague tofu", line)
+    }
+
+    fn pravo(&self, line: &str) -> Ran {
+        self.with_password("PRAVO_SYNC_TFSTATE=true bin/tofu", line)
+    }
+
+    #[track_caller]
+    fn assert_no_plain_text(&self) {
+        assert_eq!(self.files_with(PASSWORD), [""; 0]);
+    }
+}
+
+fn encrypted_team() -> Option<Team> {
+    let team = Team::using("tofu", CODE)?;
+    team.use_encryption(&encryption("aes_gcm.old", None));
+    team.opentofu("init").exits(0);
+    team.opentofu(APPLY).exits(0);
+    team.pravo("init").exits(0);
+    Some(team)
 }
 
 #[test]
-fn a_new_root_writes_nothing_in_plain_text() {
+fn both_programs_take_turns_and_nothing_is_in_plain_text() {
+    let Some(team) = encrypted_team() else { return };
+    team.pravo(IS_CURRENT).exits(0);
+    team.pravo("plan -out=saved -replace=terraform_data.database")
+        .exits(0);
+    team.pravo("show saved")
+        .exits(0)
+        .prints(&["terraform_data.database"]);
+    team.pravo("apply saved").exits(0).prints(&["1 added"]);
+    team.opentofu(IS_CURRENT).exits(0);
+    team.opentofu("taint terraform_data.database").exits(0);
+    team.pravo(APPLY).exits(0).prints(&["1 added"]);
+    team.pravo("state pull").exits(0).prints(&[PASSWORD]);
+
+    team.pravo("workspace new preview").exits(0);
+    team.pravo(APPLY).exits(0);
+    team.opentofu("workspace select preview").exits(0);
+    team.opentofu(IS_CURRENT).exits(0);
+    team.assert_no_plain_text();
+}
+
+#[test]
+fn the_variable_encrypts_a_new_root_whether_or_not_it_is_synced() {
     for syncs in ["true", "false"] {
         let Some(team) = Team::using("tofu", CODE) else {
             return;
         };
-        let run = |line: &str| encrypting(&team, &format!("PRAVO_SYNC_TFSTATE={syncs} {line}"));
-        for line in ["init", "fmt", "validate", "plan", "output"] {
-            run(&format!("bin/tofu {line}")).exits(0);
+        let variable = format!("TF_ENCRYPTION='{}'", encryption("aes_gcm.new", None));
+        let link = format!("{variable} PRAVO_SYNC_TFSTATE={syncs} bin/tofu");
+        for line in ["init", "plan -out=saved", "apply saved", IS_CURRENT] {
+            team.with_password(&link, line).exits(0);
         }
-        for line in [
-            "bin/tofu apply -auto-approve",
-            "bin/tofu plan -out=saved",
-            "bin/tofu import terraform_data.database id",
-            "bin/tofu refresh",
-            "bin/tofu workspace new preview",
-            "pravo apply --auto-approve",
-            "pravo state create",
-        ] {
-            run(line).exits(1).says(REFUSAL);
-        }
-        assert_eq!(team.files_with(PASSWORD), [""; 0]);
-        for name in [STATE, "pravo.state", "saved", "terraform.tfstate.d"] {
-            assert!(!team.checkout.0.path().join(name).exists(), "{name}");
-        }
-        run("tofu plan").exits(0);
-        for blank in ["", " \n"] {
-            with_value(&team, blank, "bin/tofu apply -auto-approve").exits(0);
+        team.assert_no_plain_text();
+        team.pravo(APPLY).exits(1).says(&["encrypted"]);
+        if syncs == "true" {
+            team.with_password(&format!("{variable} tofu"), IS_CURRENT)
+                .exits(0);
         }
     }
 }
 
 #[test]
-fn an_existing_state_can_be_read_but_not_written_or_copied() {
+fn a_fallback_encrypts_changes_the_passphrase_and_decrypts() {
     let Some(team) = Team::using("tofu", CODE) else {
         return;
     };
-    team.write("terraform.tfvars", "password = \"first\"");
-    team.join();
-    team.ours("plan -out=saved -var password=second").exits(0);
-    let before = team.read(STATE);
-    encrypting(&team, "bin/tofu state list")
-        .exits(0)
-        .prints(&["terraform_data.database"]);
-    for line in [
-        "bin/tofu apply saved",
-        "bin/tofu destroy -auto-approve",
-        "bin/tofu taint terraform_data.database",
-        "bin/tofu state rm terraform_data.database",
-        "pravo state backup copy",
-        "pravo state export-tfstate copy",
+    team.opentofu(APPLY).exits(0);
+    team.pravo("init").exits(0);
+    team.pravo(&format!("{APPLY} -replace=terraform_data.database"))
+        .exits(0);
+
+    for (method, earlier) in [
+        ("aes_gcm.old", "unencrypted.plain"),
+        ("aes_gcm.new", "aes_gcm.old"),
+        ("unencrypted.plain", "aes_gcm.new"),
     ] {
-        encrypting(&team, line).exits(1).says(REFUSAL);
+        team.use_encryption(&encryption(method, None));
+        team.pravo(APPLY).exits(1);
+
+        team.use_encryption(&encryption(method, Some(earlier)));
+        team.pravo(APPLY).exits(0).prints(&["0 changed"]);
+        team.use_encryption(&encryption(method, None));
+        let applied = team.pravo(APPLY).exits(0);
+        assert!(!applied.stderr.contains("Warning"), "{}", applied.stderr);
+        team.opentofu(IS_CURRENT).exits(0);
+        if method != "unencrypted.plain" {
+            team.assert_no_plain_text();
+        }
     }
-    team.use_backend("local", "path = \"copy\"");
-    encrypting(&team, "bin/tofu init -force-copy")
-        .exits(1)
-        .says(REFUSAL);
+    team.remove("encryption.tf");
+    team.pravo(IS_CURRENT).exits(0);
+}
+
+#[test]
+fn pravo_goes_on_after_opentofu_has_changed_the_passphrase() {
+    let Some(team) = encrypted_team() else { return };
+    let replace = format!("{APPLY} -replace=terraform_data.database");
+    team.pravo(&replace).exits(0);
+    team.use_encryption(&encryption("aes_gcm.new", Some("aes_gcm.old")));
+    team.opentofu(&replace).exits(0);
+    team.use_encryption(&encryption("aes_gcm.new", None));
+
+    team.pravo(IS_CURRENT).exits(0);
+    team.pravo(&replace).exits(0).says(&["earlier passphrase"]);
+    team.opentofu(IS_CURRENT).exits(0);
+    team.assert_no_plain_text();
+}
+
+#[test]
+fn a_wrong_passphrase_or_a_missing_block_changes_nothing() {
+    let Some(team) = encrypted_team() else { return };
+    team.pravo(APPLY).exits(0);
+    let before = team.read(STATE);
+
+    team.replace("encryption.tf", "\"a passphrase", "\"a wrong passphrase");
+    team.pravo(APPLY).exits(1).says(&["passphrase"]);
+    team.remove("encryption.tf");
+    team.pravo(APPLY).exits(1).says(&["encrypted"]);
     assert_eq!(team.read(STATE), before);
-    assert_eq!(team.checkout.0.read("copy"), None);
+    team.assert_no_plain_text();
+}
+
+#[test]
+fn what_pravo_cannot_obey_is_refused_by_name() {
+    let enforced = encryption("aes_gcm.old", Some("unencrypted.plain"))
+        .replace("state {", "state {\nenforced = true");
+    let in_kms = r#"
+key_provider "aws_kms" "team" { kms_key_id = "alias/state" }
+method "aes_gcm" "team" { keys = key_provider.aws_kms.team }
+state { method = method.aes_gcm.team }
+"#;
+    for (block, reason) in [(enforced.as_str(), "enforced"), (in_kms, "aws_kms")] {
+        let Some(team) = Team::using("tofu", CODE) else {
+            return;
+        };
+        team.use_encryption(block);
+        team.pravo(APPLY).exits(1).says(&[reason]);
+        team.assert_no_plain_text();
+    }
+}
+
+#[test]
+fn an_empty_block_encrypts_nothing() {
+    let Some(team) = Team::using("tofu", CODE) else {
+        return;
+    };
+    team.use_encryption("");
+    team.pravo("init").exits(0);
+    team.pravo(APPLY).exits(0);
+    team.opentofu(IS_CURRENT).exits(0);
+}
+
+#[test]
+fn another_root_reads_the_outputs_of_an_encrypted_state() {
+    let Some(team) = encrypted_team() else { return };
+    team.write("outputs.tf", "output \"host\" { value = \"db.internal\" }");
+    team.pravo(APPLY).exits(0);
+
+    let reader = r#"
+data "terraform_remote_state" "database" {
+  backend = "local"
+  config  = { path = "../terraform.tfstate" }
+}
+output "host" { value = data.terraform_remote_state.database.outputs.host }
+"#;
+    team.write("reader/main.tf", reader);
+    team.pravo("-chdir=reader plan")
+        .exits(1)
+        .says(&["encrypted"]);
+
+    let sources = "remote_state_data_sources {\ndefault { method = method.aes_gcm.old }\n}";
+    let block = format!("terraform {{\nencryption {{\n{METHODS}{sources}\n}}\n}}\n");
+    team.write("reader/encryption.tf", &block);
+    team.opentofu("-chdir=reader plan")
+        .exits(0)
+        .prints(&["db.internal"]);
+    team.pravo("-chdir=reader plan")
+        .exits(0)
+        .prints(&["db.internal"]);
 }
 
 #[test]
@@ -97,61 +239,16 @@ fn a_project_of_terraform_ignores_the_variable_until_there_is_a_sign_of_opentofu
     };
     team.write("terraform.tfvars", "password = \"first\"");
     team.join();
-    for line in [
-        "bin/terraform apply -auto-approve",
-        "pravo apply --auto-approve",
-    ] {
-        encrypting(&team, line).exits(0);
-        team.write(".opentofu-version", "1.11.5");
-        encrypting(&team, line).exits(1).says(REFUSAL);
-        team.remove(".opentofu-version");
-    }
+    let link = format!(
+        "TF_ENCRYPTION='{}' bin/terraform",
+        encryption("aes_gcm.old", None)
+    );
+    team.with_password(&link, &format!("{APPLY} -replace=random_pet.name"))
+        .exits(0);
+    team.colleague(IS_CURRENT).exits(0);
+
     team.replace(STATE, "registry.terraform.io", "registry.opentofu.org");
     team.replace(STATE, "\"serial\": ", "\"serial\": 9");
-    encrypting(&team, "bin/terraform apply -auto-approve")
-        .exits(1)
-        .says(REFUSAL);
-}
-
-#[test]
-fn a_state_that_pravo_encrypts_is_written() {
-    let Some(team) = Team::using("tofu", CODE) else {
-        return;
-    };
-    team.write(
-        "main.cue",
-        "$terraform: {}\n$settings: state: encryption: keys: [{passphrase_env: \"KEY\"}]",
-    );
-    let run = |line: &str| encrypting(&team, &format!("KEY='a long passphrase for pravo' {line}"));
-    for line in ["init", "plan -out=saved", "apply saved"] {
-        run(&format!("bin/tofu {line}")).exits(0);
-    }
-    run("pravo state rekey --decrypt").exits(1).says(REFUSAL);
-    assert_eq!(team.files_with(PASSWORD), [""; 0]);
-}
-
-#[test]
-fn a_state_that_a_colleague_has_encrypted_is_left_to_opentofu() {
-    let Some(team) = Team::using("tofu", CODE) else {
-        return;
-    };
-    team.write("terraform.tfvars", "password = \"first\"");
-    team.join();
-    let migration = ENCRYPTION.replace(
-        "state { method = method.aes_gcm.team }",
-        "method \"unencrypted\" \"old\" {}\nstate {\nmethod = method.aes_gcm.team\nfallback { method = method.unencrypted.old }\n}",
-    );
-    with_value(
-        &team,
-        &migration,
-        "tofu apply -auto-approve -var password=second",
-    )
-    .exits(0);
-    let refused = team.ours(APPLY).exits(1);
-    let refused = refused.says(&["it is encrypted", "use OpenTofu itself"]);
-    assert!(
-        !refused.stderr.contains("sync-tfstate"),
-        "{}",
-        refused.stderr
-    );
+    let refused = team.with_password(&link, APPLY).exits(1);
+    refused.says(&["cannot tell whether to obey it"]);
 }

@@ -120,7 +120,10 @@ fn a_deleted_key() {
     let Some(team) = Team::in_bucket(&moto, CODE) else {
         return;
     };
-    let login = format!("Authorization: {}", super::placeholder("us-east-1/s3"));
+    let login = format!(
+        "Authorization: {}",
+        pravo_tests::support::moto::placeholder("us-east-1/s3")
+    );
     is_written_again_or_given_up(&team, || {
         assert_eq!(moto.request("DELETE", "/states/state", &login, "").0, 204);
     });
