@@ -9,6 +9,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use clap::{Args, ValueHint};
 use pravo_diag::{Diagnostic, Flag, Severity, message};
+use pravo_model::plan::Action;
 use pravo_model::specification::Output;
 use pravo_workspace::{
     Applied, CheckedPlan, Error, FollowUp, Loader, Observer, Operation, PendingApply, Reviewer,
@@ -29,6 +30,7 @@ use crate::render::text::some_of;
 use crate::render::value::members_text;
 use crate::terminal::Terminal;
 use crate::terraform::addresses::AddressArgument;
+use crate::terraform_mode::PlanText;
 
 /// `pravo apply`
 #[derive(Clone, Debug, Default, Args)]
@@ -286,10 +288,14 @@ async fn carry_out_and_print_values(
     })
     .await?;
 
-    if has_values
-        && done == Done::Success
-        && let Some(values) = text(workspace.project_outputs())
-    {
+    if !has_values || done != Done::Success {
+        return Ok(done);
+    }
+    if let Some(plan_text) = PlanText::new(context, arguments.format(terminal)) {
+        if let Some(outputs) = values_or_warning(terminal, workspace.typed_project_outputs()) {
+            terminal.print(&plan_text.outputs(&outputs));
+        }
+    } else if let Some(values) = text(workspace.project_outputs()) {
         terminal.print(&format!("\nOutputs:\n\n{values}"));
     }
     Ok(done)
@@ -309,23 +315,28 @@ fn newly_published(workspace: &Workspace, changed: &[String]) -> Result<Option<O
     Ok(published)
 }
 
-/// Formats the published values or the outputs after an apply. The apply has succeeded even if
-/// these cannot be read, so an error is reported as a warning and gives `None`.
+/// Formats the published values or the outputs after an apply.
 fn values_text(
     terminal: &Terminal,
     arguments: &ApplyOptions,
     values: Result<Option<Output>, Error>,
 ) -> Option<String> {
-    let values = values.unwrap_or_else(|error| {
+    let values = values_or_warning(terminal, values)?;
+    let hidden = arguments.format(terminal).view.hidden(&values.sensitive);
+    Some(members_text(&values.value, &hidden, terminal.out))
+}
+
+/// An apply has succeeded even if its values cannot be read afterwards. So this reports an error as
+/// a warning, and gives `None`.
+fn values_or_warning<T>(terminal: &Terminal, values: Result<Option<T>, Error>) -> Option<T> {
+    values.unwrap_or_else(|error| {
         let warnings = error.diagnostics.into_iter().map(|error| Diagnostic {
             severity: Severity::Warning,
             ..error
         });
         terminal.report(&warnings.collect::<Vec<_>>(), &error.sources);
         None
-    })?;
-    let hidden = arguments.format(terminal).view.hidden(&values.sensitive);
-    Some(members_text(&values.value, &hidden, terminal.out))
+    })
 }
 
 /// A loader for the root that prints the progress of the apply, as text or as JSON.
@@ -380,6 +391,8 @@ async fn carry_out(
     }
 
     let is_destroy = plan.inner().is_destroy();
+    let changes = plan.document().changes.iter();
+    let forgotten = changes.filter(|one| one.action == Action::Forget).count();
     // What cannot be undone has no steps in the plan, so it is added to the skipped addresses.
     let left_out = match arguments.operation {
         Operation::Undo(_) => undo::left_out(plan),
@@ -395,6 +408,13 @@ async fn carry_out(
 
     if applied.is_complete() {
         on_success();
+        if let Some(text) = PlanText::new(context, arguments.format(&context.terminal)) {
+            context.terminal.print(&match arguments.operation {
+                Operation::Destroy => text.destroy_complete(&applied.transaction),
+                _ => text.apply_complete(&applied.transaction, forgotten),
+            });
+            return Ok(Done::Success);
+        }
     }
     report_result(context, arguments, is_destroy, &applied)
 }
@@ -407,7 +427,7 @@ fn show(context: &CommandContext, arguments: &ApplyOptions, plan: &CheckedPlan) 
             .terminal
             .json(&planning::document(plan, arguments.planning.show_sensitive));
     } else if arguments.file.is_none() || plan.is_refused() {
-        planning::show(&context.terminal, plan, arguments.format(&context.terminal));
+        planning::show_new(context, plan, arguments.format(&context.terminal));
     } else {
         context
             .terminal
@@ -517,7 +537,7 @@ impl Reviewer for FollowUpPrompt<'_> {
                 "follows from the changes so far"
             };
             terminal.line(format!("\n{subject} {what}:\n"));
-            planning::show(terminal, plan, arguments.format(terminal));
+            planning::show_new(self.context, plan, arguments.format(terminal));
         }
     }
 

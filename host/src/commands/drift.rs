@@ -12,6 +12,7 @@ use crate::exit::{Done, Outcome};
 use crate::observer::QuietObserver;
 use crate::render::document::{Phase, drift_document, write_diagnostics};
 use crate::render::plan::{PlanFormat, View, drift_text};
+use crate::terraform_mode::PlanText;
 
 /// `pravo drift`
 #[derive(Clone, Debug, Default, Args)]
@@ -63,6 +64,7 @@ async fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
     terminal.live("");
 
     let format = arguments.detail.format(terminal, arguments.show_sensitive);
+    let terraforms_text = PlanText::new(context, format);
     if arguments.json {
         let mut diagnostics = write_diagnostics(&report.warnings, &report.sources, Phase::Plan);
         diagnostics.extend(write_diagnostics(
@@ -76,6 +78,8 @@ async fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
             diagnostics,
             format.view,
         ));
+    } else if let Some(text) = &terraforms_text {
+        terminal.print(&text.refresh_only(&report.drift, report.errors.is_empty()));
     } else {
         // Drift that an earlier apply may have caused is listed last, and is worded differently.
         let all = report.drift.iter().cloned();
@@ -103,7 +107,7 @@ async fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
         return Ok(Done::Failed);
     }
 
-    if !arguments.json {
+    if !arguments.json && terraforms_text.is_none() {
         terminal.line(summary_line(
             report.drift.len(),
             report.read,
@@ -113,10 +117,8 @@ async fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
                 .map(|transaction| transaction.id),
         ));
 
-        // In Terraform mode, this command is one step of `-refresh-only`. A pattern gets its advice
-        // once, after all roots.
-        let is_terraform_mode = terminal.wording.addresses.is_some();
-        if !report.drift.is_empty() && !is_terraform_mode && !arguments.roots.is_given() {
+        // A pattern gets its advice once, after all roots.
+        if !report.drift.is_empty() && !arguments.roots.is_given() {
             terminal.note(next_steps(context, arguments));
         }
     }

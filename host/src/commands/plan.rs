@@ -15,6 +15,7 @@ use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
 use crate::observer::{LineObserver, QuietObserver};
 use crate::render::activity;
+use crate::terraform_mode::PlanText;
 
 /// `pravo plan`
 #[derive(Clone, Debug, Default, Args)]
@@ -77,19 +78,16 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
     let checked = checked
         .map_err(|error| print_failure(context, arguments, error.into(), report.as_ref()))?;
 
+    let format = arguments
+        .detail
+        .format(&context.terminal, arguments.planning.show_sensitive);
     if arguments.json {
         let document = planning::document(&checked, arguments.planning.show_sensitive);
         context
             .terminal
             .json(&with_activity(document, report.as_ref()));
     } else {
-        planning::show(
-            &context.terminal,
-            &checked,
-            arguments
-                .detail
-                .format(&context.terminal, arguments.planning.show_sensitive),
-        );
+        planning::show_new(context, &checked, format);
         if let Some(report) = &report {
             context
                 .terminal
@@ -110,6 +108,13 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
         context
             .terminal
             .note("\nNote: $publish differs from what other roots read; an apply publishes it.");
+    }
+    if !checked.is_empty()
+        && let Some(text) = PlanText::new(context, format)
+    {
+        context
+            .terminal
+            .print(&text.next_step(arguments.out.as_deref()));
     }
 
     let difference =

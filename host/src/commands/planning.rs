@@ -9,13 +9,15 @@ use pravo_workspace::values::some_of;
 use pravo_workspace::{Address, CheckedPlan, PlanOptions, Refresh};
 use serde_json::Value as Json;
 
+use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
 use crate::exit::Failure;
 use crate::render::document::{Phase, plan_document, write_diagnostics};
-use crate::render::plan::{PlanFormat, View, changes_text, heading};
+use crate::render::plan::{PlanFormat, View, changes_text, heading, own_totals_text};
 use crate::render::published::{self, ValueChanges};
 use crate::terminal::Terminal;
 use crate::terraform::addresses::{AddressArgument, addresses_of};
+use crate::terraform_mode::PlanText;
 
 /// Options of commands that plan.
 #[derive(Clone, Debug, Default, Args)]
@@ -83,7 +85,7 @@ pub(crate) struct Detail {
 }
 
 impl Detail {
-    pub(super) fn format(self, terminal: &Terminal, show_sensitive: bool) -> PlanFormat {
+    pub(crate) fn format(self, terminal: &Terminal, show_sensitive: bool) -> PlanFormat {
         let is_for_terminal = terminal.is_stdout_terminal && !terminal.wording.is_terraform_mode();
         PlanFormat {
             view: View {
@@ -146,17 +148,62 @@ impl Planning {
 /// Prints a plan on stdout, and its warnings, errors and violations on stderr.
 pub(super) fn show(terminal: &Terminal, checked: &CheckedPlan, format: PlanFormat) {
     let plan = checked.inner();
-    match plan.provenance().and_then(heading) {
-        // Scripts look for "No changes" in the first line.
-        Some(heading) if checked.is_empty() => terminal.note(&heading),
-        Some(heading) => terminal.line(format!("{heading}\n")),
-        None => {}
-    }
+    print_heading(terminal, checked);
     terminal.print(&changes_text(
         &plan.document,
         ValueChanges::of(plan),
         format,
     ));
+    report_findings(terminal, checked);
+}
+
+/// Like [`show`], but with Terraform's text in Terraform mode.
+pub(super) fn show_new(context: &CommandContext, checked: &CheckedPlan, format: PlanFormat) {
+    let terminal = &context.terminal;
+    let Some(text) = PlanText::new(context, format) else {
+        return show(terminal, checked, format);
+    };
+
+    // Tools take everything from Terraform's first sentence on for the plan, and compare it between
+    // runs. So what only pravo says comes first.
+    print_heading(terminal, checked);
+    terminal.line(own_totals_text(checked.inner(), format));
+    terminal.print(&text.plan(checked.inner()));
+    report_findings(terminal, checked);
+}
+
+/// Prints a saved plan with Terraform's text. What only pravo says goes to stderr, because tools
+/// take all of stdout for the plan.
+pub(super) fn show_saved_like_terraform(
+    terminal: &Terminal,
+    checked: &CheckedPlan,
+    text: &PlanText,
+    format: PlanFormat,
+) {
+    let plan = checked.inner();
+    if let Some(heading) = plan.provenance().and_then(heading) {
+        terminal.note(heading);
+    }
+    let mut for_stderr = format;
+    for_stderr.view.paint = terminal.err;
+    terminal.note(own_totals_text(plan, for_stderr));
+
+    terminal.print(&text.plan(plan));
+    report_findings(terminal, checked);
+}
+
+fn print_heading(terminal: &Terminal, checked: &CheckedPlan) {
+    match checked.inner().provenance().and_then(heading) {
+        // Scripts look for "No changes" in the first line.
+        Some(heading) if checked.is_empty() => terminal.note(&heading),
+        Some(heading) => terminal.line(format!("{heading}\n")),
+        None => {}
+    }
+}
+
+/// Prints the warnings, notes, errors and violations of a plan on stderr.
+fn report_findings(terminal: &Terminal, checked: &CheckedPlan) {
+    let plan = checked.inner();
     terminal.report(&plan.document.warnings, &plan.sources);
 
     if plan.is_partial() {

@@ -18,6 +18,7 @@ use crate::render::html;
 use crate::render::paint::{Color, Paint};
 use crate::render::plan::View;
 use crate::render::value::members_text;
+use crate::terraform_mode::PlanText;
 
 /// `pravo show`
 #[derive(Clone, Debug, Default, Args)]
@@ -82,7 +83,15 @@ pub(super) fn run(context: &CommandContext, arguments: &Show) -> Outcome {
 
 fn show_plan(context: &CommandContext, arguments: &Show, file: &std::path::Path) -> Outcome {
     let loader = context.loader(&arguments.evaluation);
-    let plan = arguments.read_plan(|parts| read_plan_parts(&loader, file, parts))?;
+    let mut plan = arguments.read_plan(|parts| read_plan_parts(&loader, file, parts))?;
+    // Terraform's text depends a little on the hidden values: it counts sensitive blocks, and leaves
+    // out empty strings. Without access to the state, the public part has to do.
+    if context.terminal.wording.is_terraform_mode()
+        && !arguments.show_sensitive
+        && let Ok(whole) = read_plan_parts(&loader, file, PlanParts::All)
+    {
+        plan = whole;
+    }
     let plan = CheckedPlan::without_policies(plan);
     // The plan can be shown without its code.
     if let Some(addresses) = context.terminal.wording.addresses
@@ -116,6 +125,8 @@ fn show_plan(context: &CommandContext, arguments: &Show, file: &std::path::Path)
                 plan.inner(),
                 format,
             ));
+    } else if let Some(text) = PlanText::new(context, format) {
+        planning::show_saved_like_terraform(&terminal, &plan, &text, format);
     } else {
         planning::show(&terminal, &plan, format);
     }

@@ -70,7 +70,8 @@ impl Marks {
             .unwrap_or(Self::none())
     }
 
-    fn none() -> &'static Marks {
+    /// The empty set.
+    pub(crate) fn none() -> &'static Marks {
         static NONE: Marks = Marks {
             here: false,
             members: BTreeMap::new(),

@@ -2,7 +2,7 @@
 //! lines.
 
 use pravo_diag::{Diagnostic, Message, Spelling, Subcommand, codes, message};
-use pravo_engine::Provenance;
+use pravo_engine::{Plan, Provenance};
 use pravo_model::plan::{Drift, GraphCounts, PlanDocument, Summary};
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Path};
@@ -267,6 +267,27 @@ pub(crate) fn drift_text(drift: &[Drift], format: PlanFormat) -> String {
     entries_text(outline::drift_entries(drift, format), format)
 }
 
+/// The entries for what a `.tf` file cannot declare: the invoked actions and the published values.
+pub(crate) fn invocations_and_published_text(plan: &Plan, format: PlanFormat) -> String {
+    let invocations = plan.document.invocations.iter();
+    let published = ValueChanges::of(plan)
+        .without_outputs()
+        .entries(format.view);
+    let entries = invocations
+        .map(|invocation| PlanEntry::of_invocation(invocation, format))
+        .chain(published);
+    entries_text(entries.collect(), format)
+}
+
+/// The lines of [`totals`] that Terraform's text has no counterpart for.
+pub(crate) fn own_totals_text(plan: &Plan, format: PlanFormat) -> String {
+    let values = ValueChanges::of(plan).without_outputs();
+    let mut lines = values.summary_lines(format.view.paint);
+    let coverage = coverage(&plan.document, values, format.wording);
+    lines.extend(coverage.iter().map(|line| line.as_str().to_owned()));
+    lines.join("\n")
+}
+
 /// Formats entries in full, or as a summary with the most important first.
 fn entries_text(mut entries: Vec<PlanEntry>, format: PlanFormat) -> String {
     if format.summary {
@@ -322,8 +343,14 @@ pub(super) fn totals(
     values: ValueChanges<'_>,
     format: PlanFormat,
 ) -> Vec<Message> {
-    let wording = format.wording;
     let mut lines = counts(plan, values, format);
+    lines.extend(coverage(plan, values, format.wording));
+    lines
+}
+
+/// The lines that say which resources a plan has held back, read and skipped.
+fn coverage(plan: &PlanDocument, values: ValueChanges<'_>, wording: Wording) -> Vec<Message> {
+    let mut lines = Vec::new();
     if !plan.held_back.is_empty() {
         let addresses = wording.addresses_in(&some_of(&plan.held_back, 20));
         lines.push(message!("Held back: {}.", plain_line(&addresses)));

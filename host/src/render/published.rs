@@ -46,6 +46,14 @@ impl<'a> ValueChanges<'a> {
         self.published.is_empty() && self.outputs.is_empty() && !self.writes_earlier_results
     }
 
+    /// The same changes without those of a project's outputs.
+    pub(super) fn without_outputs(self) -> Self {
+        Self {
+            outputs: &[],
+            ..self
+        }
+    }
+
     pub(super) fn entries(self, view: View) -> Vec<PlanEntry> {
         let published = self.published.iter().map(|one| published_entry(one, view));
         let outputs = self.outputs.iter().map(|one| output_entry(one, view));

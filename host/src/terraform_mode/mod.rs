@@ -1,14 +1,14 @@
 //! Runs pravo in Terraform's place, for the tools that call that program.
 //!
 //! A command line is translated into a [`Task`], which holds the typed options of pravo's command
-//! if there is one that does the same. Nothing outside this module asks whether the mode is on.
+//! if there is one that does the same. Those commands print their plans through [`PlanText`].
 //!
 //! | Question | Module |
 //! |---|---|
 //! | How are options read? | `options` |
 //! | Which commands and options are there? | `translate` |
 //! | What is checked before a command runs? | `task` |
-//! | What do `show`, `output` and `state` print? | `views` |
+//! | What do `plan`, `show`, `output` and `state` print? | `views` |
 //! | Which lines do tools search for? | `wording` |
 //! | When is the user asked for a variable? | `prompt` |
 //! | When is a unit of Terragrunt refused? | `terragrunt` |
@@ -41,16 +41,18 @@ use pravo_workspace::{Environment, Trust};
 pub(crate) use self::init::APPROVE;
 use self::task::Task;
 use self::translate::TranslatedCommand;
+pub(crate) use self::views::PlanText;
 use crate::commands::{self, state};
 use crate::context::{self, Startup};
 use crate::exit::{Failure, Outcome};
+use crate::render::plan::Wording;
 use crate::terminal::Terminal;
 
 /// Turns the mode on, whatever the program is called.
 const VARIABLE: &str = "PRAVO_AS_TERRAFORM";
 
 /// The program that pravo stands in for.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Program {
     Terraform,
     OpenTofu,
@@ -62,6 +64,25 @@ impl Program {
             "terraform" => Some(Self::Terraform),
             "tofu" => Some(Self::OpenTofu),
             _ => None,
+        }
+    }
+
+    /// The program that a terminal's wording is for. `None` if the mode is off.
+    fn of_wording(wording: Wording) -> Option<Self> {
+        Self::named(Path::new(wording.spelling.terraform_program?))
+    }
+
+    fn command_name(self) -> &'static str {
+        match self {
+            Self::Terraform => "terraform",
+            Self::OpenTofu => "tofu",
+        }
+    }
+
+    fn product_name(self) -> &'static str {
+        match self {
+            Self::Terraform => "Terraform",
+            Self::OpenTofu => "OpenTofu",
         }
     }
 

@@ -2,13 +2,15 @@
 
 use async_trait::async_trait;
 use pravo_model::plan::Action;
+use pravo_model::state::TransactionRecord;
 use pravo_workspace::{CheckedPlan, FollowUp, PlanOptions, Reviewer, require_complete};
 
-use super::confirm;
+use super::{PlanText, confirm};
 use crate::cli::Command;
 use crate::commands;
 use crate::commands::drift::Drift;
-use crate::context::Startup;
+use crate::commands::planning::Detail;
+use crate::context::{CommandContext, Startup};
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Outcome};
 
@@ -27,6 +29,12 @@ impl Refresh {
     pub(super) async fn run(self, startup: &Startup) -> Outcome {
         if self != Self::Record {
             let done = commands::run(startup, Command::Drift(Drift::default())).await?;
+            if self != Self::Ask
+                && done == Done::Difference
+                && let Some(text) = plan_text(&startup.enter()?)
+            {
+                startup.terminal.print(&text.next_step(None));
+            }
             if self == Self::Detect || done == Done::Failed {
                 return Ok(done);
             }
@@ -55,15 +63,22 @@ impl Refresh {
 /// Stores the outputs that the code has added or edited, by applying a plan that has nothing but
 /// reads. Accepting the drift has already updated or marked the outputs of the changed objects.
 async fn store_outputs(startup: &Startup) -> Outcome {
-    let workspace = startup.enter()?.open(&Evaluation::default())?;
+    let context = startup.enter()?;
+    let workspace = context.open(&Evaluation::default())?;
     let pending = workspace.lock()?.plan(&PlanOptions::default()).await?;
     if only_reads(pending.plan()) {
         require_complete(pending.apply(&OnlyReads).await?)?;
     }
-    startup
-        .terminal
-        .line("\nApply complete! Resources: 0 added, 0 changed, 0 destroyed.");
+
+    if let Some(text) = plan_text(&context) {
+        let terminal = &startup.terminal;
+        terminal.print(&text.apply_complete(&TransactionRecord::default(), 0));
+    }
     Ok(Done::Success)
+}
+
+fn plan_text(context: &CommandContext) -> Option<PlanText> {
+    PlanText::new(context, Detail::default().format(&context.terminal, false))
 }
 
 fn only_reads(plan: &CheckedPlan) -> bool {

@@ -29,10 +29,6 @@ For everything else, see pravo --help.";
 /// The wording with which pravo stands in for `program`. `spelling` has what the options say.
 pub(super) fn of(program: Program, spelling: Spelling<'static>) -> Wording {
     static ADDRESSES: LazyLock<TerraformAddresses> = LazyLock::new(TerraformAddresses::default);
-    let name = match program {
-        Program::Terraform => "terraform",
-        Program::OpenTofu => "tofu",
-    };
     Wording {
         changes,
         no_changes: |_, paint| {
@@ -42,7 +38,7 @@ pub(super) fn of(program: Program, spelling: Spelling<'static>) -> Wording {
             )
         },
         spelling: Spelling {
-            terraform_program: Some(name),
+            terraform_program: Some(program.command_name()),
             ..spelling
         },
         addresses: Some(&ADDRESSES),

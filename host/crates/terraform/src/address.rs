@@ -49,7 +49,7 @@ fn field(name: &str) -> Segment {
 
 impl Key {
     /// The key that a string or a whole number stands for.
-    pub(crate) fn of(value: &pravo_hcl::value::Value) -> Option<Self> {
+    pub fn of(value: &pravo_hcl::value::Value) -> Option<Self> {
         match value.as_str() {
             Some(name) => Some(Self::Name(name.into())),
             None => u64::try_from(value.as_number()?.to_i64()?)

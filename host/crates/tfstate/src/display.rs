@@ -39,6 +39,11 @@ impl TerraformAddresses {
             .get_or_insert_with(|| Spelling::without_state(tree.clone()));
     }
 
+    /// The code of the project, once it is known.
+    pub fn project(&self) -> Option<Arc<Tree>> {
+        Some(self.known().spelling.as_ref()?.project().clone())
+    }
+
     /// Learns Terraform's addresses of the records that no block declares any longer.
     pub fn add_state(&self, tree: &Arc<Tree>, state: &dyn StateView) -> Result<(), StateError> {
         let spelling = Spelling::new(tree.clone(), state)?;

@@ -184,7 +184,11 @@ impl ObjectChange {
         Ok(Self {
             previous_address: previous.transpose()?.as_ref().map(ToString::to_string),
             reason: replacement_reason(change).map(str::to_owned),
-            replace_paths: change.replace_paths.iter().map(up_to_set).collect(),
+            replace_paths: change
+                .replace_paths
+                .iter()
+                .map(|path| path_to_json(&up_to_set(path)))
+                .collect(),
             import: change.import.clone(),
             ..Self::new(change.action, object(&change.before), object(&change.after))
         })
@@ -255,13 +259,13 @@ fn replacement_reason(change: &ResourceChange) -> Option<&'static str> {
     }
 }
 
-/// A path as JSON, cut off before any element of a set. Terraform's paths do not lead into sets.
-fn up_to_set(path: &Path) -> Json {
+/// A path, cut off before any element of a set. Terraform's paths do not lead into sets.
+pub(super) fn up_to_set(path: &Path) -> Path {
     let steps = path
         .steps()
         .iter()
         .take_while(|step| !matches!(step, PathStep::Element(_)));
-    path_to_json(&Path(steps.cloned().collect()))
+    Path(steps.cloned().collect())
 }
 
 /// The `output_changes` of a plan, which include unchanged outputs as `no-op`.

@@ -4,6 +4,7 @@
 //!
 //! | Question | Module |
 //! |---|---|
+//! | What is the text of a plan? | `plan_text` |
 //! | What does `show -json` print for a plan? | `plan`, with `changes` and `configuration` |
 //! | What does it print for the state? | `state` |
 //! | What does `output` print? | `outputs` |
@@ -19,6 +20,7 @@ mod object_text;
 mod objects;
 mod outputs;
 mod plan;
+mod plan_text;
 mod state;
 mod values;
 
@@ -27,6 +29,7 @@ use std::path::PathBuf;
 use pravo_diag::SourceMap;
 use pravo_workspace::migration;
 
+pub(crate) use self::plan_text::PlanText;
 use crate::context::Startup;
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Outcome};

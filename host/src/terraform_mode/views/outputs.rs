@@ -22,6 +22,18 @@ pub(super) fn all(
     format: OutputFormat,
     show_sensitive: bool,
 ) -> Result<String, Failure> {
+    match format {
+        OutputFormat::Text => Ok(assignments(outputs, show_sensitive)),
+        OutputFormat::Json => Ok(plain_json(&format!("{:#}\n", entries(outputs)))),
+        OutputFormat::Raw => Err(Failure::message(
+            "output.raw",
+            "-raw needs the name of an output",
+        )),
+    }
+}
+
+/// `name = value` for each output that is not null.
+pub(super) fn assignments(outputs: &StoredOutputs, show_sensitive: bool) -> String {
     let line = |(name, output): (_, &StoredOutput)| {
         if output.sensitive && !show_sensitive {
             format!("{name} = <sensitive>\n")
@@ -29,14 +41,11 @@ pub(super) fn all(
             format!("{name} = {}\n", text(&output.value, &output.ty))
         }
     };
-    match format {
-        OutputFormat::Text => Ok(outputs.0.iter().map(line).collect()),
-        OutputFormat::Json => Ok(plain_json(&format!("{:#}\n", entries(outputs)))),
-        OutputFormat::Raw => Err(Failure::message(
-            "output.raw",
-            "-raw needs the name of an output",
-        )),
-    }
+    let set = outputs
+        .0
+        .iter()
+        .filter(|(_, output)| !output.value.is_null());
+    set.map(line).collect()
 }
 
 /// An output that is asked for by name is shown even if it is sensitive.

@@ -27,6 +27,11 @@ pub struct Spelling {
 }
 
 impl Spelling {
+    /// The project whose addresses this translates.
+    pub fn project(&self) -> &Arc<Tree> {
+        &self.tree
+    }
+
     /// Prepares to translate the addresses of a project and of its state.
     pub fn new(tree: Arc<Tree>, state: &dyn StateView) -> Result<Self, StateError> {
         let memory: Option<Remembered> = AnnotationKey::EvaluationMemory.read_json(state)?;

@@ -12,7 +12,7 @@ pub(crate) mod variant;
 use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock};
 
-use pravo_engine::{Engine, FrontEnd, Known, Provisioning, Wanted};
+use pravo_engine::{Engine, FrontEnd, Known, Provisioning, StoredOutputs, Wanted};
 use pravo_model::provider::Providers;
 use pravo_model::settings::RootSettings;
 use pravo_model::specification::Output;
@@ -52,7 +52,7 @@ pub struct Workspace {
     /// The last transaction of the state when its memory was first read.
     pub(crate) recalled_at: OnceLock<Option<u64>>,
     /// The outputs of the project as the last apply has left them, until they are asked for.
-    pub(crate) applied_outputs: Mutex<Option<Option<Output>>>,
+    pub(crate) applied_outputs: Mutex<Option<Option<StoredOutputs>>>,
     /// See [`Workspace::commit`].
     pub(crate) commit: OnceLock<Option<pravo_engine::GitCommit>>,
 }

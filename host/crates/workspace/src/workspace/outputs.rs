@@ -4,7 +4,7 @@
 //! depends on a resource whose change has not been applied.
 
 use pravo_diag::{Diagnostic, Flag, Subcommand, message};
-use pravo_engine::{CheckedOutput, Known, PUBLISH, Wanted};
+use pravo_engine::{CheckedOutput, Known, PUBLISH, StoredOutputs, Wanted};
 use pravo_model::specification::Output;
 use pravo_model::state::StateView;
 use pravo_model::{Address, Segment, Value};
@@ -136,6 +136,12 @@ impl Workspace {
 
     /// The stored outputs of the project, if there are any.
     pub fn project_outputs(&self) -> Result<Option<Output>, Error> {
+        let stored = self.typed_project_outputs()?;
+        Ok(stored.map(|stored| stored.to_struct()))
+    }
+
+    /// Like [`Self::project_outputs`], with the type of each output.
+    pub fn typed_project_outputs(&self) -> Result<Option<StoredOutputs>, Error> {
         let kept = self
             .applied_outputs
             .lock()
@@ -151,13 +157,12 @@ impl Workspace {
         }
     }
 
-    fn read_project_outputs(&self) -> Result<Option<Output>, Error> {
+    fn read_project_outputs(&self) -> Result<Option<StoredOutputs>, Error> {
         let Some(project) = self.root().project() else {
             return Ok(None);
         };
         let stored = marked_outputs(&*self.view()?, Some(&**project))?;
-        let stored = stored.filter(|stored| !stored.0.is_empty());
-        Ok(stored.map(|stored| stored.to_struct()))
+        Ok(stored.filter(|stored| !stored.0.is_empty()))
     }
 
     /// The values that the root has published.
