@@ -3,7 +3,7 @@
 
 use pravo_cue::program::Presence;
 use pravo_cue::session::{FailureId, Session, Shape};
-use pravo_cue::{Node, Set};
+use pravo_cue::{Map, Node, Set};
 use pravo_diag::{Diagnostic, codes};
 
 use crate::nodes;
@@ -12,6 +12,8 @@ use crate::nodes;
 pub(super) struct MissingInputs {
     /// The required fields that are absent, outside hidden fields.
     fields: Vec<Node>,
+    /// All structs that the walk has entered. Some may be copies that set the absent fields.
+    structs: Vec<Node>,
     is_finished: bool,
 }
 
@@ -26,6 +28,7 @@ impl MissingInputs {
                 && !nodes::is_hidden(session, node)
         });
         self.fields.extend(absent.map(|arc| arc.node));
+        self.structs.push(node);
     }
 
     /// Returns the diagnostics about missing inputs and invalid variants, in source order. Later
@@ -37,7 +40,7 @@ impl MissingInputs {
         let mut found = session.invalid_variants();
         let mut declarations = Set::default();
         found.extend(session.conflicts_in_tested_values());
-        for field in std::mem::take(&mut self.fields) {
+        for field in self.fields_left_unset(session) {
             if declarations.insert(session.span(field)) {
                 found.push(session.missing_field(field));
             }
@@ -57,6 +60,47 @@ impl MissingInputs {
         });
         found
     }
+
+    /// The absent fields, without those of a struct that is only the base of others. Timoni's
+    /// `values` is such a struct: the module unifies it with the fields that it lacks.
+    fn fields_left_unset(&mut self, session: &Session) -> Vec<Node> {
+        let mut fields = std::mem::take(&mut self.fields);
+        let structs = std::mem::take(&mut self.structs);
+        if fields.is_empty() {
+            return fields;
+        }
+
+        let mut copies: Map<Node, Vec<Node>> = Map::default();
+        for copy in structs {
+            for origin in session.origins(copy) {
+                copies.entry(origin.target).or_default().push(copy);
+            }
+        }
+        fields.retain(|field| !is_set_in_every_copy(session, *field, &copies));
+        fields
+    }
+}
+
+/// Whether the structs around a field have been copied, and each copy gives the field a value. A
+/// default does not count, because it would hide that the field was forgotten.
+fn is_set_in_every_copy(session: &Session, field: Node, copies: &Map<Node, Vec<Node>>) -> bool {
+    let mut has_copy = false;
+    for original in nodes::ancestors(session, field).skip(1) {
+        let path = nodes::relative_path(session, original, field);
+        for copy in copies.get(&original).into_iter().flatten() {
+            let copied = path
+                .iter()
+                .try_fold(*copy, |node, label| nodes::member(session, node, *label));
+            let is_set = copied.is_some_and(|copied| {
+                session.scalar(copied).is_some() && session.default_choice(copied).is_none()
+            });
+            if !is_set {
+                return false;
+            }
+            has_copy = true;
+        }
+    }
+    has_copy
 }
 
 /// Whether a failure is a required field of a hidden struct with a single declaration, or a variant

@@ -258,8 +258,18 @@ fn a_required_field_that_decides_nothing_gets_a_warning() {
     let lines = r#"
         rows: [string]: owner!: string, rows: {a: {}, b: {}}, p: {for k, _ in rows {(k): #Pet}}
         row: owner!: string, #M: {owner: *"" | string, p: #Pet}, m: #M & row
+        row: owner!: string, a: row & {owner: "shop"}, b: row & {size: 1}
     "#;
     check("", lines, warns_of("owner: field is required"));
+}
+
+#[test]
+fn a_required_field_that_every_copy_sets_gets_no_warning() {
+    let lines = r#"
+        row: owner!: string, a: row & {owner: "shop"}, b: row & {owner: "mail"}
+        #C: meta: name!: string, values: #C, app: {config: values, config: meta: name: "shop"}
+    "#;
+    check("", lines, is_quiet);
 }
 
 #[test]
