@@ -71,6 +71,7 @@ fn refused() {
     for (text, expected) in [
         ("a: {", "1:4: this '{' is never closed"),
         ("a: 1 2", "1:6: missing ',' in struct literal"),
+        ("a: 7 mod 2", "1:6: missing ',' in struct literal"),
         ("a: [1 2]", "1:7: missing ',' in list literal"),
         ("a: f(1 2)", "1:8: missing ',' in the arguments of a call"),
         ("a: ", "1:4: expected a value, found end of file"),
