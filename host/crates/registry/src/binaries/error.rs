@@ -9,6 +9,7 @@ use pravo_net::download::exchange::StatusCode;
 use pravo_net::download::{Complaint, advice_for_busy_server};
 use semver::Version;
 
+use super::address::OPENTOFU_HOST;
 use super::config::{TERRAFORM_LOCK, name_for_messages};
 use super::{PackageHash, Platform};
 use crate::error::{Error, comma_separated};
@@ -148,6 +149,11 @@ impl BinaryError {
                  with {}.",
                 Flag::ProviderDir
             ),
+            Self::Unauthorized { host, .. } if host == OPENTOFU_HOST => message!(
+                "This registry is public and takes no token, so a proxy or a filter has refused \
+                 the request. Check HTTPS_PROXY, try again later, or install from a mirror with {}.",
+                Flag::ProviderDir
+            ),
             Self::Unauthorized { host, .. } if host.contains(':') => message!(
                 "Put a valid token into credentials {host:?} in {}.",
                 configuration()
@@ -232,4 +238,24 @@ pub(crate) fn printable(text: &str) -> String {
         .take(500)
         .map(|c| if c.is_control() { ' ' } else { c })
         .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_registry_that_takes_tokens_gets_the_advice_to_set_one() {
+        let help = |host: &str| {
+            let refusal = BinaryError::Unauthorized {
+                url: format!("https://{host}/v1/providers"),
+                host: host.to_owned(),
+                status: 403,
+                has_token: false,
+            };
+            refusal.help(&Environment::default())
+        };
+        assert!(help("example.com").contains("TF_TOKEN_example_com"));
+        assert!(help(OPENTOFU_HOST).contains("is public and takes no token"));
+    }
 }
