@@ -1,5 +1,6 @@
 //! Turns signals into the interrupts of a run.
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,6 +22,11 @@ const SAME_INTERRUPT: Duration = Duration::from_millis(50);
 /// creates finish within this time, and there is enough left to record the IDs of slow ones and to
 /// release the lock.
 const TERMINATION_GRACE: Duration = Duration::from_secs(5);
+
+/// When Terragrunt's copy of a Ctrl-C arrives. Terragrunt cannot tell whether the terminal has
+/// signalled its child too, so it passes the signal on after 15 seconds.
+const TERRAGRUNTS_REPETITION: Range<Duration> =
+    Duration::from_millis(14_500)..Duration::from_millis(16_500);
 
 /// Handles interrupts. After the first signal nothing new is started, the second cancels what is
 /// running, and the third exits the process. A TERM also cancels after [`TERMINATION_GRACE`].
@@ -44,11 +50,13 @@ pub(crate) async fn handle(terminal: Arc<Terminal>, interrupt: Interrupt, stops_
     let mut received = 0;
     let mut previous: Option<Instant> = None;
     let mut deadline: Option<Instant> = None;
+    let mut may_be_repeated = terminal.wording.is_terraform_mode();
     loop {
         let is_cancelled = interrupt.level() >= 2;
         tokio::select! {
             _ = interrupts.recv() => {}
             _ = terminations.recv() => {
+                may_be_repeated = false;
                 deadline.get_or_insert(Instant::now() + TERMINATION_GRACE);
             }
             Some(_) = async { hangups.as_mut()?.recv().await } => {}
@@ -58,6 +66,14 @@ pub(crate) async fn handle(terminal: Arc<Terminal>, interrupt: Interrupt, stops_
             }
         }
         if previous.is_some_and(|previous| previous.elapsed() < SAME_INTERRUPT) {
+            continue;
+        }
+        if may_be_repeated && received == 1 && previous.is_some_and(is_time_for_repetition) {
+            may_be_repeated = false;
+            terminal.note(
+                "Ignoring this interrupt, because Terragrunt repeats the first one after 15 \
+                 seconds. Interrupt again to cancel the operations in progress.",
+            );
             continue;
         }
         previous = Some(Instant::now());
@@ -71,6 +87,10 @@ pub(crate) async fn handle(terminal: Arc<Terminal>, interrupt: Interrupt, stops_
         }
         interrupt.raise();
     }
+}
+
+fn is_time_for_repetition(first_interrupt: Instant) -> bool {
+    TERRAGRUNTS_REPETITION.contains(&first_interrupt.elapsed())
 }
 
 /// Sleeps until the `deadline`. Returns `None` at once if there is none.

@@ -174,3 +174,26 @@ fn terraform_exec_drives_a_project() {
             "changes false\n",
         ]);
 }
+
+#[test]
+fn the_interrupt_that_terragrunt_repeats_cancels_nothing() {
+    let checkout = Checkout::with(
+        r#"
+resource "terraform_data" "slow" {
+  provisioner "local-exec" { command = "echo started; sleep 20" }
+}"#,
+    );
+    checkout
+        .shell("PRAVO_INIT_APPROVE=true bin/terraform init")
+        .exits(0);
+
+    // A terminal signals pravo directly, and Terragrunt does so again after its fixed delay.
+    let script = "bin/terraform apply -auto-approve > log &
+        until grep -q ': started' log; do kill -0 $! || exit 9; sleep 0.1; done
+        kill -INT $!; sleep 15; kill -INT $!; wait $!";
+    checkout
+        .shell(script)
+        .exits(0)
+        .says(&["Ignoring this interrupt"]);
+    checkout.ok(IS_CURRENT);
+}
