@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 
+use pravo_model::text::escape_runner_commands;
 use pravo_terraform::hcl::types::Type;
 use pravo_terraform::hcl::value::{Data, Value};
 
@@ -23,7 +24,7 @@ fn indented(value: &Value, indent: &str) -> String {
         Data::Null => return null(ty),
         Data::Bool(truth) => truth.to_string(),
         Data::Number(number) => number.to_string(),
-        Data::String(text) if text.contains('\n') => heredoc(text, indent),
+        Data::String(text) if suits_heredoc(text) => heredoc(text, indent),
         Data::String(text) => quote(text),
         Data::Sequence(elements) if elements.is_empty() => "[]".to_owned(),
         Data::Sequence(elements) => {
@@ -45,6 +46,12 @@ fn indented(value: &Value, indent: &str) -> String {
         Type::List(_) | Type::Set(_) | Type::Map(_) => format!("to{}({text})", keyword(ty)),
         _ => text,
     }
+}
+
+/// Whether a string has several lines, and keeps its value in a heredoc. A terminal escapes the
+/// commands of CI runners with `\u`, which stands for the same character only between quotes.
+pub(crate) fn suits_heredoc(text: &str) -> bool {
+    text.contains('\n') && escape_runner_commands(text) == text
 }
 
 /// A type with all of its parts.

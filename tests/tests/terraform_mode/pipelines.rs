@@ -59,7 +59,10 @@ fn a_dry_run_removes_nothing_and_a_concise_plan_lists_no_reads() {
     );
     assert_eq!(checkout.ok("state list"), "terraform_data.a\n");
     assert!(checkout.ok("plan").contains("Refreshing state"));
-    assert!(checkout.ok("plan -concise").starts_with(NO_CHANGES));
+    let concise = checkout.ok("plan -concise");
+    let start =
+        format!("Graph: planned 0 of 1, 1 unchanged and skipped, 1 refreshed.\n\n{NO_CHANGES}");
+    assert!(concise.starts_with(&start), "{concise}");
     checkout.ok("providers lock -platform=darwin_arm64");
 }
 
@@ -153,4 +156,24 @@ fn validation_covers_the_values_that_nothing_uses() {
         checkout.ok("init -backend=false");
         checkout.refuses("validate", "has no attribute");
     }
+}
+
+#[test]
+fn a_script_that_looks_like_a_command_for_a_runner_keeps_its_value() {
+    let checkout = applied(
+        r#"
+resource "terraform_data" "a" { input = "set -e\necho $${x##[0-9]}\n" }
+output "plain" { value = "set -e\necho\n" }
+output "script" { value = terraform_data.a.input }"#,
+    );
+    let quoted = r#""set -e\necho ${x##\u005b0-9]}\n""#;
+    assert_eq!(
+        checkout.ok("output"),
+        format!("plain = <<EOT\nset -e\necho\n\nEOT\nscript = {quoted}\n")
+    );
+    assert!(checkout.ok("state show terraform_data.a").contains(quoted));
+    assert_eq!(
+        checkout.ok("output -raw script"),
+        "set -e\necho ${x##[0-9]}\n"
+    );
 }

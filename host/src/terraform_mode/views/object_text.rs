@@ -12,6 +12,7 @@ use super::addresses::{not_found, parse};
 use super::objects::ResourceTypes;
 use super::values::{element_type, is_sensitive, member_type};
 use crate::exit::Failure;
+use crate::render::hcl::suits_heredoc;
 use crate::render::marks::Marks;
 use crate::render::text::{plain_line, quote};
 
@@ -143,7 +144,7 @@ impl<'a> ObjectPart<'a> {
         let inner = format!("{indent}{INDENT}");
         match self.value {
             _ if self.is_sensitive() => "(sensitive value)".to_owned(),
-            Value::String(text) if text.contains('\n') => {
+            Value::String(text) if suits_heredoc(text) => {
                 let lines = text
                     .trim()
                     .split('\n')
