@@ -4,6 +4,7 @@ mod commands;
 mod fmt;
 mod opentofu_options;
 mod pipelines;
+mod plan_text;
 mod providers;
 mod states;
 mod sync;

@@ -103,8 +103,7 @@ impl Comparison {
     /// What happens to each block of a sensitive group.
     fn edits_of_sensitive_blocks(self, revealed: Versions<'_>, schema: &NestedBlock) -> Vec<Edit> {
         // The public part of a saved plan has one string in place of the whole group.
-        let values = [revealed.before.value, revealed.after.value];
-        if values.iter().any(|value| value.as_str().is_some()) {
+        if revealed.has_string() {
             return vec![revealed.with_null_as_unset().edit_of_scalar()];
         }
         let blocks = self.nested_blocks(revealed, schema);

@@ -67,6 +67,8 @@ impl Comparison {
                 self.typed(versions, ty).forcing(forces)
             }
             ValueSchema::Typed(_) | ValueSchema::Untyped => self.untyped(versions),
+            // The public part of a saved plan has a string in place of a sensitive collection.
+            _ if versions.has_string() => self.untyped(versions),
             ValueSchema::Nested(nesting, attributes) => self.nested(versions, nesting, attributes),
             ValueSchema::Block(block) => self.block(versions, block).forcing(forces),
         }

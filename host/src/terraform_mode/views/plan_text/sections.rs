@@ -221,7 +221,11 @@ impl PlanText {
         ));
         for (action, meaning) in LEGEND {
             if actions.contains(&action) {
-                text.extend([&self.symbol(action), " ", meaning, "\n"]);
+                text.extend([&self.symbol(action), " ", meaning]);
+                if action == Action::Update && self.program == Program::OpenTofu {
+                    text.push_str(" (current -> planned)");
+                }
+                text.push('\n');
             }
         }
         text

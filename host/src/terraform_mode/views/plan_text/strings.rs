@@ -154,11 +154,21 @@ pub(super) fn quoted(text: &str) -> String {
     literal
 }
 
-/// Whether Rust, and therefore Go, takes a character outside ASCII for printable.
+/// Whether a character outside ASCII is neither a control character, a space, a formatting
+/// character nor one for private use.
 fn is_visible(character: char) -> bool {
-    // At the start of a string, Rust would also escape a combining accent.
-    let text = format!("a{character}");
-    text.escape_debug().eq(text.chars())
+    let formats_text = matches!(
+        character,
+        '\u{ad}'
+            | '\u{61c}'
+            | '\u{200b}'..='\u{200f}'
+            | '\u{202a}'..='\u{202e}'
+            | '\u{2060}'..='\u{206f}'
+            | '\u{feff}'
+            | '\u{e0000}'..='\u{e007f}'
+    );
+    let is_private = matches!(character, '\u{e000}'..='\u{f8ff}' | '\u{f0000}'..);
+    !(character.is_control() || character.is_whitespace() || formats_text || is_private)
 }
 
 #[cfg(test)]

@@ -102,6 +102,10 @@ impl<'a> Versions<'a> {
         self.before.value.is_null() && self.after.value.is_null()
     }
 
+    pub(super) fn has_string(self) -> bool {
+        self.before.value.as_str().is_some() || self.after.value.as_str().is_some()
+    }
+
     /// The names of the members that either version has.
     pub(super) fn member_names(self) -> BTreeSet<&'a str> {
         let maps = [self.before, self.after].map(|version| version.value.as_map());
