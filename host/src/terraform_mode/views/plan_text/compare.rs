@@ -118,7 +118,7 @@ impl Comparison {
             Type::Bool | Type::Number | Type::Dynamic => literal(versions),
             Type::List(element) => {
                 let has_objects = matches!(**element, Type::Object(_));
-                let pairs = pairing::in_order(before, after, self.program, |old, new| {
+                let pairs = self.list_pairs(versions, |old, new| {
                     has_objects || self.are_comparable_strings(old, new)
                 });
                 list(versions, compare_elements(pairs))
@@ -167,12 +167,7 @@ impl Comparison {
                     old.as_map().is_some() && new.as_map().is_some()
                         || self.are_comparable_strings(old, new)
                 };
-                let pairs = pairing::in_order(
-                    versions.before.elements(),
-                    versions.after.elements(),
-                    self.program,
-                    are_comparable,
-                );
+                let pairs = self.list_pairs(versions, are_comparable);
                 list(
                     versions,
                     self.elements(versions, pairs, ValueSchema::Untyped),
@@ -211,6 +206,23 @@ impl Comparison {
         pairs.into_iter().map(compare).collect()
     }
 
+    /// Pairs the elements of two lists. Both programs do so on the JSON of the plan, in which an
+    /// unknown element looks like a null.
+    fn list_pairs(
+        self,
+        versions: Versions<'_>,
+        are_comparable: impl Fn(&Value, &Value) -> bool,
+    ) -> Vec<IndexPair> {
+        let before = versions.before.elements();
+        let after: Vec<Value> = versions
+            .after
+            .elements()
+            .iter()
+            .map(without_unknowns)
+            .collect();
+        pairing::in_order(before, &after, self.program, are_comparable)
+    }
+
     /// Whether two strings in a list are compared line by line, which only OpenTofu does.
     fn are_comparable_strings(self, before: &Value, after: &Value) -> bool {
         self.program == Program::OpenTofu && share_a_line(before, after)
@@ -220,6 +232,19 @@ impl Comparison {
 /// An object in which each of the attributes is unknown.
 pub(super) fn unknown_attributes(attributes: &BTreeMap<Name, Attribute>) -> Value {
     Value::object(attributes.keys().map(|name| (name.clone(), Value::Unknown)))
+}
+
+/// The value with null for its unknown elements, and without its unknown members.
+fn without_unknowns(value: &Value) -> Value {
+    match value {
+        Value::Unknown => Value::Null,
+        Value::List(elements) => Value::List(elements.iter().map(without_unknowns).collect()),
+        Value::Map(members) => {
+            let known = members.iter().filter(|(_, member)| !member.is_unknown());
+            Value::object(known.map(|(name, member)| (name.clone(), without_unknowns(member))))
+        }
+        _ => value.clone(),
+    }
 }
 
 /// Whether both versions are null or have the outward form of a type that is not dynamic. A saved

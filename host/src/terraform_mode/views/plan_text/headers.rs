@@ -67,10 +67,10 @@ impl PlanText {
             remarks.push(format!("moved from {previous}"));
         }
 
-        // Terraform leaves out the ID if the first line has already said "will be imported".
+        // The ID is left out if the first line has already said "will be imported".
         let is_only_import = change.action == Action::NoOp && !is_only_move;
         if let Some(id) = &change.import
-            && !(is_only_import && self.program == Program::Terraform)
+            && !is_only_import
         {
             remarks.push(if id.is_empty() {
                 "will be imported first".to_owned()
