@@ -111,7 +111,7 @@ fn terraform_mode_keeps_its_lines_and_marks_a_replacement() {
     let sandbox = Sandbox::new();
     let declare = |engine: &str| {
         let code =
-            format!("resource \"terraform_data\" \"db\" {{ triggers_replace = \"{engine}\" }}\n");
+            format!("resource \"null_resource\" \"db\" {{ triggers = {{ v = \"{engine}\" }} }}\n");
         sandbox.write("main.tf", code);
     };
     declare("pg15");
@@ -126,7 +126,7 @@ fn terraform_mode_keeps_its_lines_and_marks_a_replacement() {
             .exits(0)
             .stdout,
     );
-    assert_snapshot!(replace(&screen, "[0-9a-f-]{36}", "ID"));
+    assert_snapshot!(replace(&screen, r#""(ID)?[0-9]*""#, r#""ID""#));
 }
 
 #[test]
