@@ -60,9 +60,10 @@ pub(crate) enum Program {
 
 impl Program {
     pub(crate) fn named(path: &Path) -> Option<Self> {
+        // GitHub's setup actions add `-bin` to the name, and put a wrapper in the program's place.
         match path.file_name()?.to_str()? {
-            "terraform" => Some(Self::Terraform),
-            "tofu" => Some(Self::OpenTofu),
+            "terraform" | "terraform-bin" => Some(Self::Terraform),
+            "tofu" | "tofu-bin" => Some(Self::OpenTofu),
             _ => None,
         }
     }

@@ -177,3 +177,12 @@ output "script" { value = terraform_data.a.input }"#,
         "set -e\necho ${x##[0-9]}\n"
     );
 }
+
+#[test]
+fn the_program_behind_the_wrapper_of_a_setup_action_can_be_replaced() {
+    let checkout = Checkout::new();
+    for (name, product) in [("terraform-bin", "Terraform v"), ("tofu-bin", "OpenTofu v")] {
+        let script = format!("ln -s \"$(command -v pravo)\" {name} && ./{name} version");
+        checkout.shell(&script).exits(0).prints(&[product]);
+    }
+}

@@ -262,7 +262,9 @@ fn a_wrong_login_and_a_missing_setting_are_explained() {
     let expired = project.checkout("TF_HTTP_PASSWORD=old PRAVO_SYNC_TFSTATE=true bin/terraform");
     expired.run("init").exits(1).says(&["TF_HTTP_PASSWORD"]);
     let unsynced = project.checkout("bin/terraform");
-    unsynced.run("init").exits(1).says(&["PRAVO_SYNC_TFSTATE"]);
+    unsynced.run("init").exits(0);
+    let refused = unsynced.run_with(APPLY, "a").exits(1);
+    refused.says(&["PRAVO_SYNC_TFSTATE"]);
 }
 
 #[test]
