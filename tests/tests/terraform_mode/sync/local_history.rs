@@ -2,7 +2,7 @@
 
 use pravo_tests::support::backends::BackendServer;
 use pravo_tests::support::parts::{Server, program};
-use pravo_tests::support::sandbox::Ran;
+use pravo_tests::support::sandbox::{Ran, repository};
 
 use super::{approve_while_another_waits, lock_id, names, project, waiting};
 use crate::terraform_mode::{APPLY, Checkout, IS_CURRENT, bucket};
@@ -286,4 +286,22 @@ fn an_old_history_does_not_hide_what_another_machine_has_affected() {
     first
         .run_with("plan", "ab")
         .prints(&["0 to add, 1 to change, 0 to destroy"]);
+}
+
+#[test]
+fn a_stored_plan_that_carries_its_history_is_applied() {
+    let Some(mut project) = Project::in_gitlab() else {
+        return;
+    };
+    let fixture = repository().join("tests/fixtures/local-history");
+    let read = |name| std::fs::read_to_string(fixture.join(name)).unwrap();
+    project.request("POST", &read("terraform.tfstate"));
+    project.code = read("main.tf");
+    // The plan is for a fixed address, so the server acts as the proxy.
+    let proxy = project.server.url();
+    project.variables += &format!(" NO_PROXY= no_proxy= HTTP_PROXY={proxy} http_proxy={proxy}");
+
+    let apply = format!("apply {}", fixture.join("saved.plan").display());
+    let applied = project.with_pravo().run(&apply);
+    applied.exits(0).prints(&["1 changed"]);
 }
