@@ -66,6 +66,8 @@ pub(crate) struct Decrypted {
 pub(crate) enum DecryptionFailure {
     /// It is in plain text, which no method allows.
     NotEncrypted,
+    /// It is neither a plain state nor an encrypted one.
+    Damaged,
     /// No method fits, or the file was modified.
     WrongKey,
     UnknownVersion,
@@ -91,11 +93,16 @@ impl StateCipher {
     }
 
     pub(crate) fn decrypt(&self, stored: &str) -> Result<Decrypted, DecryptionFailure> {
-        // Whoever parses the state reports a text that is not JSON.
-        let file: EncryptedFile = serde_json::from_str(stored).unwrap_or_default();
+        let is_plain = |method: &Method| matches!(method, Method::Unencrypted);
+        let allows_plain_text = self.methods.iter().any(is_plain);
+        let file: EncryptedFile = match serde_json::from_str(stored) {
+            Ok(file) => file,
+            // Whoever parses the plain text reports the damage.
+            Err(_) if allows_plain_text => EncryptedFile::default(),
+            Err(_) => return Err(DecryptionFailure::Damaged),
+        };
         if file.encryption_version.is_empty() {
-            let is_allowed = |method: &Method| matches!(method, Method::Unencrypted);
-            if !self.methods.iter().any(is_allowed) {
+            if !allows_plain_text {
                 return Err(DecryptionFailure::NotEncrypted);
             }
             return Ok(Decrypted {

@@ -173,6 +173,13 @@ fn a_wrong_passphrase_or_a_missing_block_changes_nothing() {
 }
 
 #[test]
+fn a_damaged_state_is_not_taken_for_a_plain_one() {
+    let Some(team) = encrypted_team() else { return };
+    team.write(STATE, &team.read(STATE)[..100]);
+    team.pravo("plan").exits(1).says(&["it is damaged"]);
+}
+
+#[test]
 fn what_pravo_cannot_obey_is_refused_by_name() {
     let enforced = encryption("aes_gcm.old", Some("unencrypted.plain"))
         .replace("state {", "state {\nenforced = true");

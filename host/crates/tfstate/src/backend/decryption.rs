@@ -45,7 +45,7 @@ impl StoredEncryption {
     pub(super) fn read_copy(&self, stored: String) -> Option<Decrypted> {
         match self.cipher.decrypt(&stored) {
             Ok(decrypted) => Some(decrypted),
-            Err(DecryptionFailure::NotEncrypted) => Some(Decrypted {
+            Err(DecryptionFailure::NotEncrypted | DecryptionFailure::Damaged) => Some(Decrypted {
                 text: stored,
                 is_current: !self.cipher.encrypts(),
             }),
@@ -93,6 +93,10 @@ fn unreadable(failure: &DecryptionFailure, place: &str) -> Failure {
             "it is not encrypted, which the `encryption` block does not allow",
             "to encrypt an existing state, add a `fallback` with the method `unencrypted`, and \
              apply; if it was encrypted before, find out who has replaced it",
+        ),
+        DecryptionFailure::Damaged => (
+            "it is damaged, and is not the JSON of a state",
+            "restore it from a backup, or from an earlier version in the bucket",
         ),
         DecryptionFailure::WrongKey => (
             "no method of the `encryption` block decrypts it",
