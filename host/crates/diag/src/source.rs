@@ -109,7 +109,7 @@ impl Source {
     }
 }
 
-/// All sources of a run. Their contents are shared, so cloning is cheap.
+/// All sources of a run. Their contents are shared, so a clone copies only the list.
 #[derive(Clone, Debug, Default)]
 pub struct SourceMap {
     sources: Vec<Arc<Source>>,
@@ -128,6 +128,17 @@ impl SourceMap {
         self.sources
             .push(Arc::new(Source::new(path.into(), text.into())));
         FileId(self.sources.len() as u32 - 1)
+    }
+
+    /// The ID that the next source is going to get.
+    pub fn next_id(&self) -> FileId {
+        FileId(self.sources.len() as u32)
+    }
+
+    /// Removes the source with this ID if it is the last one, so that another text can take its ID.
+    pub fn remove_last(&mut self, file: FileId) -> Option<Arc<Source>> {
+        let is_last = self.sources.len() == file.0 as usize + 1;
+        self.sources.pop_if(|_| is_last)
     }
 
     /// The source with this ID, if it belongs to this map.

@@ -62,24 +62,21 @@ pub(super) fn expressions(
     };
     let text = String::from_utf8_lossy(bytes);
 
-    // Add the file to a copy of the sources, because an error or an empty YAML file adds a source
-    // of its own instead.
-    let mut trial = sources.clone();
-    let file = trial.add(shown, &*text);
-    let values = data::expressions(format, bytes, file)
-        .map_err(|error| vec![decode_error(&error, shown, &text, sources)])?;
+    let file = sources.add(shown, &*text);
+    let values = data::expressions(format, bytes, file).map_err(|error| {
+        vec![refusal(&error.message, shown).at(decode_error_span(&error, &text, file), "")]
+    })?;
 
     if matches!(format, Format::Json | Format::JsonLines)
-        && let Some(written) = parse_json_as_cue(&trial, file, values.len())
+        && let Some(written) = parse_json_as_cue(sources, file, values.len())
     {
-        *sources = trial;
         return Ok(written);
     }
     if values.is_empty() && format == Format::Yaml {
+        sources.remove_last(file);
         return syntax::read_expression(sources, shown, "*null | _")
             .map(|expression| vec![expression]);
     }
-    *sources = trial;
     Ok(values)
 }
 
@@ -109,17 +106,6 @@ fn refusal(why: &str, shown: &Path) -> Diagnostic {
     let help = "the format is inferred from the file extension; to override it, put the format \
                 before the file name, as in `json: NAME`";
     Diagnostic::error("specification.data", format!("{}: {why}", shown.display())).with_help(help)
-}
-
-/// The error for an invalid data file, with its position.
-fn decode_error(
-    error: &DecodeError,
-    shown: &Path,
-    text: &str,
-    sources: &mut SourceMap,
-) -> Diagnostic {
-    let file = sources.add(shown, text);
-    refusal(&error.message, shown).at(decode_error_span(error, text, file), "")
 }
 
 /// The position of an error in `text`, which is the content of `file`.

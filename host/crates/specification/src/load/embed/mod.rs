@@ -286,8 +286,8 @@ impl Embedder<'_> {
         bytes: Vec<u8>,
     ) -> Read<Vec<Expression>> {
         let sources = &mut self.reader.sources;
-        let mut unmasked = sources.clone();
-        let values = data::expressions(shown, encoding, bytes, &mut unmasked).map_err(|errors| {
+        let file = sources.next_id();
+        let values = data::expressions(shown, encoding, bytes, sources).map_err(|errors| {
             errors
                 .into_iter()
                 .map(|error| Diagnostic {
@@ -298,9 +298,8 @@ impl Embedder<'_> {
                 .collect::<Vec<_>>()
         });
 
-        // Decoding has added the file to the copy. Add it to the real sources under the same ID,
-        // but masked.
-        let Some((file, source)) = unmasked.iter().nth(sources.iter().count()) else {
+        // Decoding has added the real text. Put the masked one in its place, under the same ID.
+        let Some(source) = sources.remove_last(file) else {
             return values;
         };
         let masked = kubernetes::without_secrets(source.text(), sources);
