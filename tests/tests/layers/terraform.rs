@@ -10,6 +10,7 @@ const LAYERS: &[&str] = &[
     "values",
     "dialect",
     "files",
+    "encryption",
     "config",
     "variables",
     "generate",

@@ -135,7 +135,8 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         ],
     ),
     (
-        "It is a file or a key of a state that `check_settings` and `admit_state` have accepted.",
+        "It is a file or a key of a state that `check_settings` and `admit_state` have accepted, or \
+         the local history of a synced state, which a guarded run does not use.",
         &[
             ("crates/state/src/sidecar.rs", 2),
             ("crates/state/src/calls.rs", 3),
@@ -146,7 +147,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/state/src/log/rescue.rs", 1),
             ("crates/state/src/log/unrecorded.rs", 1),
             ("crates/state/src/open.rs", 2),
-            ("crates/state/src/state.rs", 1),
+            ("crates/state/src/state.rs", 2),
             ("crates/state/src/watched.rs", 1),
             ("crates/workspace/src/loader/mod.rs", 1),
             ("crates/workspace/src/workspace/mod.rs", 1),

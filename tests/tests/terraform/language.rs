@@ -25,7 +25,7 @@ fn every_source_of_variables_can_choose_a_module() {
     project
         .pravo("init")
         .exits(1)
-        .says(&["var.kind chooses a module"]);
+        .says(&["var.kind is needed for the source of a module"]);
     project.pravo("init -var kind=a").exits(0);
     assert_eq!(project.changes("-var kind=a"), ["create m.a"]);
     project.pravo("plan -var kind=b --out saved").exits(0);

@@ -27,14 +27,21 @@ fn mocks_of_ephemeral_resources_are_refused_by_name() {
 }
 
 #[test]
+fn a_misspelt_name_is_an_error_where_opentofu_allows_variables() {
+    for code in [
+        data("a", "lifecycle { prevent_destroy = var.a }"),
+        "terraform {\nbackend \"local\" { path = local.a }\n}".into(),
+    ] {
+        let validated = Project::new(&[("main.tf", &code)]).pravo("validate");
+        validated.exits(1).says(&["this module declares no"]);
+    }
+}
+
+#[test]
 fn newer_syntax_is_refused_by_name() {
     for (code, name) in [
         (data("a", "store { input = 1 }"), "`store`"),
         (data("a", "lifecycle { destroy = false }"), "`destroy`"),
-        (
-            data("a", "lifecycle { prevent_destroy = var.a }"),
-            "in `prevent_destroy`",
-        ),
         (
             data("a", "provider = terraform.a[each.key]"),
             "a key for a provider configuration",
@@ -52,10 +59,6 @@ fn newer_syntax_is_refused_by_name() {
         (
             "provider \"terraform\" { for_each = {} }".into(),
             "`for_each`",
-        ),
-        (
-            "terraform {\nbackend \"local\" { path = var.a }\n}".into(),
-            "in `path`",
         ),
         (
             requiring("{ source = \"${var.a}/a\" }"),

@@ -170,9 +170,8 @@ fn parse_file(
     is_json: bool,
     sources: &mut SourceMap,
 ) -> Result<Vec<Attribute>, Diagnostic> {
-    // The parser needs the file's ID before the masked text exists, so take the next ID from a copy
-    // of the map.
-    let file = sources.clone().add(path, "");
+    // The parser needs the file's ID before the masked text exists.
+    let file = sources.next_id();
     let parsed = if is_json {
         syntax::parse_json(file, text)
     } else {

@@ -8,11 +8,12 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, codes};
 use pravo_hcl::eval::Evaluator;
+use pravo_hcl::syntax::Expression;
 use pravo_hcl::types::Type;
 
-use super::sources::{ConstantScope, EarlyInputs, SharedScope};
+use super::sources::{ConstantScope, EarlyInputs, SharedScope, name_in};
 use super::walk::TreeWalk;
 use crate::address::ResourceName;
 use crate::config::{Module, Protection};
@@ -70,6 +71,7 @@ impl TreeWalk<'_, '_> {
         if !backend.computed.is_empty() {
             let scope = self.project_scope(project);
             for (name, expression) in &backend.computed {
+                self.report(undeclared_references(project, expression));
                 let what = format!("the backend's `{name}`");
                 let value = self.evaluate_early(&scope, |scope, evaluator| {
                     scope.constant(expression, &what, evaluator)
@@ -96,6 +98,8 @@ impl TreeWalk<'_, '_> {
                 continue;
             };
 
+            self.report(undeclared_references(module, condition));
+
             // The variables of a test arrive later, and a test has to clean up its objects.
             if self.reader.options.test_run.is_some() {
                 protections.insert(name.clone(), EarlyProtection::Off);
@@ -114,4 +118,20 @@ impl TreeWalk<'_, '_> {
         }
         protections
     }
+}
+
+/// The errors for the variables and local values that an expression uses and `module` lacks. The
+/// plan never evaluates such an expression, so a misspelt name would pass for an unknown value.
+fn undeclared_references(module: &Module, expression: &Expression) -> Vec<Diagnostic> {
+    let mut errors = Vec::new();
+    for reference in expression.references() {
+        let (what, name) = match (reference.root, name_in(&reference)) {
+            ("var", Some(name)) if !module.variables.contains_key(name) => ("variable", name),
+            ("local", Some(name)) if !module.locals.contains_key(name) => ("local value", name),
+            _ => continue,
+        };
+        let summary = format!("this module declares no {what} `{name}`");
+        errors.push(Diagnostic::error(codes::TERRAFORM_REFERENCE, summary).at(reference.span, ""));
+    }
+    errors
 }

@@ -419,7 +419,7 @@ fn unset_error(variable: &Variable, role: &str, span: Span) -> Diagnostic {
         ))
 }
 
-fn name_in<'e>(reference: &Reference<'e>) -> Option<&'e str> {
+pub(super) fn name_in<'e>(reference: &Reference<'e>) -> Option<&'e str> {
     label(reference.steps.first()?)
 }
 

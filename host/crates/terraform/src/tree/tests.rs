@@ -152,7 +152,7 @@ fn a_download_is_requested_with_valid_values_only() {
     for (variables, problem) in [
         (&["v=3"][..], "too new"),
         (&["v=x"], "the right type"),
-        (&[], "var.v chooses a module, but has no value"),
+        (&[], "var.v is needed for the version of a module"),
     ] {
         let read = read(main, "", variables);
         read.fails_with(problem);
@@ -162,10 +162,8 @@ fn a_download_is_requested_with_valid_values_only() {
 
 #[test]
 fn a_source_must_be_known_and_public() {
-    let declared =
-        "variable \"plain\" { default = \"./a\" }\nlocals {\na = local.b\nb = local.a\n}";
+    let declared = "locals {\na = local.b\nb = local.a\n}";
     for (source, problem) in [
-        ("var.plain", "must be known before the plan"),
         ("terraform.workspace", "must be known before the plan"),
         ("timestamp()", "must be known before the plan"),
         ("var.missing", "declares no variable `missing`"),
@@ -182,6 +180,9 @@ fn a_source_must_be_known_and_public() {
         let main = format!("{declared}\nmodule \"x\" {{ source = {source} }}");
         read(&main, "", &[]).fails_with(problem);
     }
+    let ordinary = "variable \"plain\" { default = \"./a\" }\nmodule \"x\" { source = var.plain }";
+    assert_eq!(child(read(ordinary, "", &[]).tree(), "x").path, "a");
+
     let repeated = "module \"m\" {\nsource = \"./m\"\nfor_each = {}\ns = each.key\n}";
     read(repeated, CONSTANT, &[]).fails_with("the constant variable `s` must be known");
     for secret in ["sensitive", "ephemeral"] {

@@ -138,7 +138,7 @@ impl<'r, 'a> TreeWalk<'r, 'a> {
 
     /// Adds the errors that are new, and stops the walk once there are too many. A module that is
     /// called several times would repeat its errors.
-    fn report(&mut self, errors: impl IntoIterator<Item = Diagnostic>) {
+    pub(super) fn report(&mut self, errors: impl IntoIterator<Item = Diagnostic>) {
         for error in errors {
             if !self.is_stopped && !self.errors.contains(&error) {
                 self.errors.push(error);
