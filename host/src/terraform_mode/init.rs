@@ -76,6 +76,7 @@ impl Init {
             return Ok(Done::Failed);
         }
         if self.backend.is_some() {
+            migration::check_access_to_tfstate(&loader)?;
             turn_on_syncing(startup, &loader).await?;
             terragrunt::check(startup)?;
         }

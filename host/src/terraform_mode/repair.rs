@@ -88,6 +88,10 @@ impl Unlock {
                     .terminal
                     .line("Terraform state has been successfully unlocked!");
             }
+            // Nobody else can see the last results of a run that was killed in this checkout.
+            if migration::has_unwritten_local_results(&loader)? {
+                return sync_tfstate(startup).await;
+            }
             return Ok(Done::Success);
         }
 
@@ -99,13 +103,13 @@ impl Unlock {
                     status.holder.origin.run, status.holder
                 ),
             )),
+            None if is_synced => Err(refusal(
+                format!("the state is not locked with the ID {:?}", self.id),
+                "the error of a command that finds the state locked has the ID",
+            )),
             None => Err(refusal(
                 format!("the state {state} is not locked"),
-                if is_synced {
-                    "Terraform's state has no lock with this ID either"
-                } else {
-                    "only Terraform itself releases the lock of a state that pravo does not sync"
-                },
+                "only Terraform itself releases the lock of a state that pravo does not sync",
             )),
         }
     }

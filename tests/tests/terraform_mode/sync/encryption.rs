@@ -153,7 +153,8 @@ fn pravo_goes_on_after_opentofu_has_changed_the_passphrase() {
     team.use_encryption(&encryption("aes_gcm.new", None));
 
     team.pravo(IS_CURRENT).exits(0);
-    team.pravo(&replace).exits(0).says(&["earlier passphrase"]);
+    let warnings = ["history", "still opens pravo's copy"];
+    team.pravo(&replace).exits(0).says(&warnings);
     team.opentofu(IS_CURRENT).exits(0);
     team.assert_no_plain_text();
 }
@@ -166,6 +167,9 @@ fn a_wrong_passphrase_or_a_missing_block_changes_nothing() {
 
     team.replace("encryption.tf", "\"a passphrase", "\"a wrong passphrase");
     team.pravo(APPLY).exits(1).says(&["passphrase"]);
+    team.with_password("bin/tofu", "init")
+        .exits(1)
+        .says(&["passphrase"]);
     team.remove("encryption.tf");
     team.pravo(APPLY).exits(1).says(&["encrypted"]);
     assert_eq!(team.read(STATE), before);
@@ -258,4 +262,23 @@ fn a_project_of_terraform_ignores_the_variable_until_there_is_a_sign_of_opentofu
     team.replace(STATE, "\"serial\": ", "\"serial\": 9");
     let refused = team.with_password(&link, APPLY).exits(1);
     refused.says(&["cannot tell whether to obey it"]);
+}
+
+#[test]
+fn a_new_checkout_encrypts_the_copy_after_opentofu_has_turned_encryption_on() {
+    let Some(team) = Team::using("tofu", CODE) else {
+        return;
+    };
+    let replace = format!("{APPLY} -replace=terraform_data.database");
+    team.opentofu(APPLY).exits(0);
+    team.pravo("init").exits(0);
+    team.pravo(&replace).exits(0);
+    team.remove("pravo.state");
+
+    team.use_encryption(&encryption("aes_gcm.old", Some("unencrypted.plain")));
+    team.opentofu(&replace).exits(0);
+    team.use_encryption(&encryption("aes_gcm.old", None));
+    team.checkout.shell("rm -r .pravo").exits(0);
+    team.pravo(&replace).exits(0);
+    team.assert_no_plain_text();
 }

@@ -1,11 +1,13 @@
 //! Backends that cannot hold pravo's history: `http`, and buckets without conditional writes.
 
+use std::io::{BufRead as _, BufReader, Write as _};
+
 use pravo_tests::support::backends::BackendServer;
 use pravo_tests::support::parts::{Server, program};
 use pravo_tests::support::sandbox::{Ran, repository};
 
-use super::{approve_while_another_waits, lock_id, names, project, waiting};
-use crate::terraform_mode::{APPLY, Checkout, IS_CURRENT, bucket};
+use super::{CODE, approve_while_another_waits, lock_id, names, project, waiting};
+use crate::terraform_mode::{APPLY, Checkout, IS_CURRENT, MIGRATE, bucket};
 
 const IS_LOCAL: &str = "pravo's history is local to this checkout";
 
@@ -261,6 +263,20 @@ fn a_wrong_login_and_a_missing_setting_are_explained() {
     };
     let expired = project.checkout("TF_HTTP_PASSWORD=old PRAVO_SYNC_TFSTATE=true bin/terraform");
     expired.run("init").exits(1).says(&["TF_HTTP_PASSWORD"]);
+    expired
+        .checkout
+        .0
+        .write("pravo.lock", "format = 8\nsync_tfstate = true\n");
+    let by_lock_file = format!(
+        "{} TF_HTTP_PASSWORD=old bin/terraform init",
+        project.variables
+    );
+    expired
+        .checkout
+        .shell(&by_lock_file)
+        .exits(1)
+        .says(&["TF_HTTP_PASSWORD"]);
+
     let unsynced = project.checkout("bin/terraform");
     unsynced.run("init").exits(0);
     let refused = unsynced.run_with(APPLY, "a").exits(1);
@@ -304,4 +320,100 @@ fn a_stored_plan_that_carries_its_history_is_applied() {
     let apply = format!("apply {}", fixture.join("saved.plan").display());
     let applied = project.with_pravo().run(&apply);
     applied.exits(0).prints(&["1 changed"]);
+}
+
+#[test]
+fn a_state_moves_into_a_bucket_without_conditions() {
+    for name in ["refusing", "ignoring"] {
+        let Some(project) = Project::in_bucket(name) else {
+            return;
+        };
+        let pravo = project.checkout("PRAVO_SYNC_TFSTATE=true bin/terraform");
+        pravo.checkout.0.write("main.tf", CODE);
+        pravo.apply("a");
+
+        pravo.checkout.0.write("main.tf", &project.code);
+        pravo.run(MIGRATE).exits(0);
+        pravo
+            .apply("ab")
+            .prints(&["1 added, 1 changed, 0 destroyed"]);
+        project.with_terraform().assert_current("ab");
+    }
+}
+
+#[test]
+fn the_lock_file_is_respected_in_a_bucket_that_would_overwrite_it() {
+    let Some(mut project) = Project::in_bucket("ignoring") else {
+        return;
+    };
+    project.code = project
+        .code
+        .replace("key = \"state\"", "key = \"state\"\nuse_lockfile = true");
+    let terraform = project.with_terraform();
+    let [first, second] = [(); 2].map(|()| project.with_pravo());
+    for holder in [&terraform, &first] {
+        let asking = holder.checkout.asking(&holder.program, "a");
+        second.run_with(APPLY, "b").exits(1).says(&["is locked by"]);
+        let waiting = second.checkout.start_apply(&second.program, &waiting("b"));
+        approve_while_another_waits(asking, waiting);
+    }
+
+    // Terraform relies on the bucket, so it gets in. Its result must not be overwritten.
+    let mut asking = first.checkout.asking(&first.program, "c");
+    terraform.apply("d");
+    writeln!(asking.stdin.as_mut().unwrap(), "yes").unwrap();
+    assert!(!asking.wait_with_output().unwrap().status.success());
+    terraform.assert_current("d");
+}
+
+#[test]
+fn results_that_the_server_refuses_are_saved_as_terraform_saves_them() {
+    let Some(project) = Project::in_gitlab() else {
+        return;
+    };
+    let pravo = project.with_pravo();
+    pravo.apply("a");
+    let large = r#"resource "terraform_data" "large" { input = "too-large" }"#;
+    pravo.checkout.0.write("large.tf", large);
+    pravo
+        .run_with(APPLY, "ab")
+        .exits(1)
+        .says(&["errored.tfstate"]);
+
+    let terraform = project.with_terraform();
+    let errored = pravo.checkout.0.read("errored.tfstate").unwrap();
+    terraform
+        .checkout
+        .0
+        .write("errored.tfstate", errored.replace("too-large", "small"));
+    terraform.run("state push errored.tfstate").exits(0);
+    terraform
+        .run("state list")
+        .prints(&["terraform_data.large", "\"b\""]);
+}
+
+#[test]
+fn force_unlock_writes_the_results_of_a_run_that_was_killed_in_this_checkout() {
+    let Some(project) = Project::in_gitlab() else {
+        return;
+    };
+    let pravo = project.checkout("PRAVO_SYNC_TFSTATE=true bin/terraform");
+    let slow = r#"resource "time_sleep" "slow" {
+        create_duration = "1h"
+        depends_on      = [terraform_data.last]
+    }"#;
+    pravo.checkout.0.write("slow.tf", slow);
+    pravo.run("init").exits(0);
+    let mut killed = pravo.checkout.start_apply(&pravo.program, &waiting("a"));
+    let mut lines = BufReader::new(killed.stdout.as_mut().unwrap()).lines();
+    assert!(lines.any(|line| line.unwrap().contains("time_sleep.slow: Creating")));
+    killed.kill().unwrap();
+    killed.wait().unwrap();
+
+    let refused = project.with_pravo().run_with(APPLY, "a").exits(1).stderr;
+    pravo
+        .run(&format!("force-unlock -force {}", lock_id(&refused)))
+        .exits(0);
+    let terraform = project.with_terraform();
+    terraform.run("state list").prints(&["terraform_data.last"]);
 }

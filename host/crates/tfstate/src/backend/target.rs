@@ -21,6 +21,8 @@ pub struct TfstateTarget {
     /// Reads the state.
     pub source: TfstateSource,
     lock: Lock,
+    /// Whether the next run of pravo takes over a lock that this run leaves behind.
+    is_lock_taken_over: bool,
     /// Where the copies of a remote state go if its backend has no place for them.
     local_copies: Option<LocalLock>,
 }
@@ -64,6 +66,7 @@ impl TfstateTarget {
             backend,
             source,
             lock,
+            is_lock_taken_over: matches!(holder, LockHolder::SharedState(_)),
             local_copies: None,
         })
     }
@@ -95,10 +98,11 @@ impl TfstateTarget {
             self.source.place()
         );
         let warning = Diagnostic::warning(CODE, summary).with_detail(error.summary);
-        Some(warning.with_help(message!(
-            "{} releases the lock",
-            Subcommand::StateSyncTfstate
-        )))
+        Some(warning.with_help(if self.is_lock_taken_over {
+            message!("{} releases the lock", Subcommand::StateSyncTfstate)
+        } else {
+            error.help
+        }))
     }
 
     /// See [`TerraformLock::force_release`]. A local lock ends with its holder.
@@ -138,6 +142,11 @@ impl TfstateTarget {
         ))
     }
 
+    /// The text that would be stored for a state, which is encrypted if the project says so.
+    pub fn stored_form(&self, text: &str) -> Result<String, Failure> {
+        self.source.encryption.encrypt(text)
+    }
+
     /// Deletes the state of a workspace other than the default.
     pub fn delete(&self) -> Result<(), Failure> {
         match &self.lock {
@@ -166,19 +175,33 @@ impl TfstateTarget {
     /// The copies whose suffixes begin with `start`, and the backup of a local state. Those that
     /// have an earlier passphrase are left out.
     pub fn copies(&self, start: &'static str) -> Result<Vec<TfstateCopy>, Failure> {
-        let stored = match (&self.local_copies, &self.lock) {
-            (Some(files), _) | (None, Lock::Local(files)) => files.copies(start)?,
-            (None, Lock::Remote(lock)) => blocking(|| lock.copies(start))?,
-        };
-        let readable = stored.into_iter().filter_map(|(suffix, stored)| {
-            let decrypted = self.source.encryption.read_copy(stored)?;
-            Some(TfstateCopy {
-                suffix,
-                text: decrypted.text,
-                has_outdated_encryption: !decrypted.is_current,
-            })
+        let stored = self.stored_copies(start)?.into_iter();
+        let readable = stored.filter_map(|(suffix, stored)| {
+            let text = self.source.encryption.read_copy(stored)?.text;
+            Some(TfstateCopy { suffix, text })
         });
         Ok(readable.collect())
+    }
+
+    /// Stores the same files as [`Self::copies`] in the way that the `encryption` block now asks
+    /// for. Returns the suffixes of those that no method decrypts.
+    pub fn encrypt_copies_anew(&self, start: &'static str) -> Result<Vec<String>, Failure> {
+        let mut undecryptable = Vec::new();
+        for (suffix, stored) in self.stored_copies(start)? {
+            match self.source.encryption.read_copy(stored) {
+                Some(copy) if copy.is_current || copy.text.is_empty() => {}
+                Some(copy) => self.replace_copy(suffix, &copy.text)?,
+                None => undecryptable.push(suffix),
+            }
+        }
+        Ok(undecryptable)
+    }
+
+    fn stored_copies(&self, start: &'static str) -> Result<Vec<(String, String)>, Failure> {
+        match (&self.local_copies, &self.lock) {
+            (Some(files), _) | (None, Lock::Local(files)) => files.copies(start),
+            (None, Lock::Remote(lock)) => Ok(blocking(|| lock.copies(start))?),
+        }
     }
 
     /// Overwrites one of the [copies](Self::copies).
@@ -197,8 +220,6 @@ pub struct TfstateCopy {
     pub suffix: String,
     /// The state, in plain text.
     pub text: String,
-    /// Whether it is stored in another way than the `encryption` block now asks for.
-    pub has_outdated_encryption: bool,
 }
 
 /// The failure that says why Terraform's state cannot be kept current.

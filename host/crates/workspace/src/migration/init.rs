@@ -19,7 +19,7 @@ use crate::loader::context::RootContext;
 use crate::loader::unapproved::copy_unapproved;
 use crate::parameters::workspaces;
 use crate::root::settings::SelectedState;
-use crate::root::workspaces::workspace_names;
+use crate::root::workspaces::{current_workspace, workspace_names};
 use crate::state_check::{self, unimported};
 use crate::sync::{self, Syncer};
 use crate::{Error, Loader};
@@ -103,6 +103,28 @@ pub async fn init_backend(
         state_check::forget_states(&loader.context);
     }
     InitFile::new(block, backend).write(loader)
+}
+
+/// Reads a synced Terraform state if `init` would not otherwise notice a wrong passphrase or login.
+///
+/// # Errors
+/// If the state cannot be fetched or decrypted.
+pub fn check_access_to_tfstate(loader: &Loader) -> Result<(), Error> {
+    if sync::is_requested(&loader.context)? != Some(true) {
+        return Ok(());
+    }
+    let backend = initialised_backend(loader)?;
+    let is_encrypted = backend.is_supported() && loader.encryption()?.own_state.is_configured();
+    if is_encrypted || backend.kind == BackendKind::Http {
+        let source = loader.open_backend(&backend, &current_workspace(loader)?);
+        let source = source.map_err(Error::of)?;
+        blocking(|| source.find())?;
+    }
+    if backend.kind == BackendKind::Http {
+        // This says that the history is local.
+        check_tfstate(loader, false)?;
+    }
+    Ok(())
 }
 
 /// Takes over an edit of the `backend` block that this checkout follows, for `pravo init`.

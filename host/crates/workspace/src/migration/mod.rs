@@ -37,14 +37,15 @@ pub use self::first_state::{
 };
 pub use self::import::{Imported, fetch_tfstate, import_tfstate};
 pub use self::init::{
-    BackendChange, check_tfstate_for_plan, copy_providers_to_data_directory, follow_edited_backend,
-    init_backend, is_known_root, tfstate_status,
+    BackendChange, check_access_to_tfstate, check_tfstate_for_plan,
+    copy_providers_to_data_directory, follow_edited_backend, init_backend, is_known_root,
+    tfstate_status,
 };
 pub use self::listing::{ListedRecord, Listing, PlanListing, list_plan, project_state};
 pub use self::retire::retire_tfstate;
 pub use self::share::{SETTINGS_FILE, share_state};
 pub use self::syncing::{
-    catch_up, could_sync_tfstate, force_unlock_tfstate, is_sync_requested, stop_syncing_tfstate,
-    sync_tfstate,
+    catch_up, could_sync_tfstate, force_unlock_tfstate, has_unwritten_local_results,
+    is_sync_requested, stop_syncing_tfstate, sync_tfstate,
 };
 pub use self::workspaces::{create_workspace, delete_workspace, select_workspace};

@@ -154,7 +154,14 @@ pub(super) async fn migrate(
         let settings = workspaces::state_of(settings, &name);
         loader.prepare_own_name(new, &settings, &name, || is_synced)?;
 
-        source.move_to(&target).await?;
+        // A bucket without conditional writes cannot take the history. That may stay behind, as long
+        // as Terraform's state has all of its results.
+        if let Err(error) = source.move_to(&target).await {
+            if target.lacks_conditional_writes() && is_cache(&*source.view()?)? {
+                continue;
+            }
+            return Err(error.into());
+        }
         unbind(loader, &target, new, &name).await?;
         if is_cache(&*target.view()?)? {
             source.unfreeze().await?;

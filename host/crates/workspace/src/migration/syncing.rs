@@ -133,6 +133,19 @@ pub fn force_unlock_tfstate(loader: &Loader, id: &str) -> Result<Option<bool>, E
     Ok(target.force_unlock(id)?)
 }
 
+/// Whether the history in this checkout has results that Terraform's state lacks.
+pub fn has_unwritten_local_results(loader: &Loader) -> Result<bool, Error> {
+    let state = loader.open_state()?.into_store();
+    if active(&state)?.is_none() || !sync::has_local_history(&state) {
+        return Ok(false);
+    }
+    let view = state.stored()?.view()?;
+    match SyncSetting::read(&*view)? {
+        Some(setting) => setting.has_unwritten(&*view),
+        None => Ok(false),
+    }
+}
+
 /// Stops writing Terraform's state, and tells its readers. Returns whether the state was synced
 /// before.
 pub async fn stop_syncing_tfstate(loader: &Loader) -> Result<bool, Error> {

@@ -3,12 +3,13 @@
 //!
 //! The copies are edited and not deleted, because one may have entries that exist nowhere else.
 
+use pravo_diag::Diagnostic;
 use pravo_state::{LockHolder, SecretAttributes, take_attribute};
 use pravo_tfstate::document::TfstateDocument;
 use pravo_tfstate::target::{TfstateCopy, TfstateTarget};
 use serde_json::Value as Json;
 
-use super::Syncer;
+use super::{CODE, Syncer};
 use crate::Error;
 
 /// What follows the state's name in that of a copy, before its serial and its hash.
@@ -23,7 +24,7 @@ impl Syncer {
         let target = self
             .loader
             .open_target(backend, &self.workspace, LockHolder::Checkout)?;
-        for TfstateCopy { suffix, text, .. } in target.copies(COPY_SUFFIX)? {
+        for TfstateCopy { suffix, text } in target.copies(COPY_SUFFIX)? {
             if text.is_empty() {
                 continue;
             }
@@ -37,16 +38,27 @@ impl Syncer {
         }
         Ok(())
     }
-}
 
-/// Stores all copies as the `encryption` block now asks for.
-pub(super) fn follow_encryption(target: &TfstateTarget) -> Result<(), Error> {
-    for copy in target.copies(COPY_SUFFIX)? {
-        if copy.has_outdated_encryption {
-            target.replace_copy(copy.suffix, &copy.text)?;
+    /// Stores all copies as the `encryption` block now asks for. A copy that has a retired
+    /// passphrase cannot be changed, and only the user can decide to delete it.
+    pub(super) fn follow_encryption(&self, target: &TfstateTarget) -> Result<(), Error> {
+        let undecryptable = target.encrypt_copies_anew(COPY_SUFFIX)?;
+        for suffix in undecryptable {
+            // OpenTofu looks after its own backup.
+            if !suffix.starts_with(COPY_SUFFIX) {
+                continue;
+            }
+            let summary = format!(
+                "an earlier passphrase still opens pravo's copy of {}, whose name ends in {suffix}",
+                target.source.place()
+            );
+            self.loader
+                .warn(&[Diagnostic::warning(CODE, summary).with_help(
+                "delete that copy, or apply once with pravo and the earlier method as a `fallback`",
+            )]);
         }
+        Ok(())
     }
-    Ok(())
 }
 
 /// Sets `attributes` to null, and returns whether any had a value.

@@ -12,7 +12,7 @@ use pravo_tfstate::target::TfstateTarget;
 use pravo_tfstate::{Backend, BackendKind, OwnerFile, TfstateVersion, marker};
 
 use super::base::{self, SyncBase};
-use super::copies::{COPY_SUFFIX, follow_encryption};
+use super::copies::COPY_SUFFIX;
 use super::local_history::LocalHistory;
 use super::pull::Pulled;
 use super::push::{self, push};
@@ -106,7 +106,7 @@ impl SyncSession {
             let error = match Self::lock(syncer, state, backend, &*view, intent) {
                 Ok(session) => {
                     if changes_passphrase {
-                        follow_encryption(&session.target)?;
+                        syncer.follow_encryption(&session.target)?;
                     }
                     return Ok((lock, Some(session)));
                 }
@@ -188,13 +188,19 @@ impl SyncSession {
         intent: SyncIntent,
     ) -> Result<(Box<dyn StateLock>, Pulled), Error> {
         let mut first = None;
-        for _ in 0..MAX_ROUNDS {
+        for round in 0..MAX_ROUNDS {
             let view = self.state.view()?;
             let setting = SyncSetting::read(&*view)?;
             let mut pulled = self.pull(&*view, intent)?;
             let is_new = setting
                 .as_ref()
                 .is_none_or(|known| known.file != Some(self.snapshot.digest()));
+
+            // OpenTofu may have turned encryption on or changed the passphrase, and knows nothing
+            // of pravo's copies.
+            if round == 0 && is_new && self.syncer.loader.encryption()?.own_state.encrypts() {
+                self.syncer.follow_encryption(&self.target)?;
+            }
 
             if !pulled.is_empty()
                 || (intent == SyncIntent::CatchUp && is_new && self.snapshot.text.is_some())
@@ -336,16 +342,10 @@ impl SyncSession {
             || next.document != self.snapshot.document
             || self.target.source.has_outdated_encryption()
         {
-            let origin = TfstateVersion::after(next.origin.take())?;
-            let version = push::version(&self.syncer, &self.snapshot.document, view)?;
-            let version = marker::marked(&version, &view.last_transaction()?.unwrap_or_default());
-            let outdated = OutdatedOutputs::read(view)?.names(OutputKind::Project);
-            next.document
-                .set_header(&origin, &marker::with_outdated(&version, &outdated));
-            let text = next.document.to_text();
+            let (origin, text) = self.next_version(&mut next, view)?;
             let is_first_write = next.text.is_none();
             if self.target.source.has_outdated_encryption() {
-                follow_encryption(&self.target)?;
+                self.syncer.follow_encryption(&self.target)?;
             }
             self.target.replace(next.text.replace(text.clone()), text)?;
             if is_first_write
@@ -359,6 +359,36 @@ impl SyncSession {
         }
         self.snapshot = next;
         self.announce(view)
+    }
+
+    /// Gives an edited snapshot the header of the next version, and returns that with its text.
+    fn next_version(
+        &self,
+        next: &mut TfstateSnapshot,
+        view: &dyn StateView,
+    ) -> Result<(TfstateVersion, String), Error> {
+        let origin = TfstateVersion::after(next.origin.take())?;
+        let version = push::version(&self.syncer, &self.snapshot.document, view)?;
+        let version = marker::marked(&version, &view.last_transaction()?.unwrap_or_default());
+        let outdated = OutdatedOutputs::read(view)?.names(OutputKind::Project);
+        next.document
+            .set_header(&origin, &marker::with_outdated(&version, &outdated));
+        Ok((origin, next.document.to_text()))
+    }
+
+    /// Saves the state that could not be written as `name` in the root, as Terraform does.
+    pub(super) fn save_unwritten(&self, name: &str) -> Result<(), Error> {
+        let view = self.state.view()?;
+        let mut next = push(&self.syncer, &self.snapshot, &*view)?;
+        let (_, text) = self.next_version(&mut next, &*view)?;
+        let stored = self.target.stored_form(&text)?;
+
+        let loader = &self.syncer.loader;
+        let path = loader.directory().join(name);
+        pravo_files::replace_private(&path, stored.as_bytes())
+            .map_err(|error| Error::message(CODE, format!("cannot write {name}: {error}")))?;
+        keep_out_of_git(loader, &path);
+        Ok(())
     }
 
     /// The annotations that record that all results of a transaction have been written.

@@ -10,7 +10,7 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
-use pravo_diag::{Subcommand, codes, message};
+use pravo_diag::{Message, Subcommand, codes, message};
 use pravo_model::Address;
 use pravo_model::state::{
     Annotation, Change, StateError, StateErrorKind, StateLock, StateStore as _, StateView,
@@ -24,6 +24,10 @@ use crate::Error;
 use crate::base::advice::join_lines;
 use crate::base::blocking::{STACK, block_on, blocking, no_thread};
 use crate::base::outdated_outputs::OUTDATED_OUTPUTS;
+use crate::loader::backend::local_history::DIRECTORY;
+
+/// The name under which Terraform saves a state that its backend has not taken.
+const ERRORED_STATE: &str = "errored.tfstate";
 
 const LOCAL_INTERVAL: Duration = Duration::from_secs(2);
 /// Terraform's default. A bucket may keep every version.
@@ -261,8 +265,24 @@ fn outdated_error(session: &SyncSession, mut cause: Error) -> StateError {
             Subcommand::StateSyncTfstate
         );
         first.help = join_lines(warning, &first.help);
+        if session.syncer.has_local_history() {
+            first.help = join_lines(&first.help, keep_local_results(session));
+        }
     }
     as_state_error(cause)
+}
+
+/// Saves the results where a job in CI expects them, because its checkout may not last. Returns the
+/// advice on what to keep.
+fn keep_local_results(session: &SyncSession) -> Message {
+    if session.save_unwritten(ERRORED_STATE).is_err() {
+        return message!("the results are only in {DIRECTORY}, so keep this checkout");
+    }
+    message!(
+        "the results are only in this checkout; if that is discarded, keep {ERRORED_STATE}, and \
+         store it with the real program's {}",
+        Message::verbatim("state push")
+    )
 }
 
 pub(super) fn as_state_error(error: Error) -> StateError {

@@ -88,6 +88,11 @@ impl PlanText {
                 }
             }
 
+            // Terraform has made the moves by the time that it plans a destroy.
+            if plan.is_destroy() {
+                previous = None;
+            }
+
             let deletion_reason = plan.deletion_reasons().terraform.get(&change.address);
             shown.push(ShownChange {
                 change,

@@ -88,7 +88,7 @@ pub(in crate::remote) struct S3 {
     state_tags: TagSet,
     lock_tags: TagSet,
     /// Whether the store is known to check the conditions of a write. Some ignore them.
-    checks_conditions: bool,
+    checks_conditions: AtomicBool,
     /// Whether this run has taken the lock, and not released it.
     has_lock: AtomicBool,
     last_seen: Mutex<Option<SeenState>>,
@@ -244,7 +244,7 @@ pub(in crate::remote) fn open(
         literal,
         accounts,
         uses_lock_file,
-        checks_conditions: own_endpoint.is_none() || uses_lock_file,
+        checks_conditions: AtomicBool::new(own_endpoint.is_none() || uses_lock_file),
         has_lock: AtomicBool::default(),
         last_seen: Mutex::default(),
         lock_table,

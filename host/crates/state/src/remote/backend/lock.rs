@@ -105,8 +105,13 @@ impl LockClaim {
     /// own lock, so the other run has been killed, or is only waiting to write what this run will
     /// write too.
     pub(crate) fn may_replace(&self, held: &[u8]) -> bool {
-        self.info.starts_with(SHARED_STATE_INFO)
+        !self.is_for_checkout()
             && serde_json::from_slice(held).is_ok_and(|held: Description| held.info == self.info)
+    }
+
+    /// Whether the holder is a [`LockHolder::Checkout`], whose bucket may ignore conditions.
+    pub(crate) fn is_for_checkout(&self) -> bool {
+        !self.info.starts_with(SHARED_STATE_INFO)
     }
 
     /// Whether `held` is this very lock, perhaps with an ID that the backend has assigned.
@@ -156,7 +161,8 @@ impl Description {
                  because this state may be out of date."
             ),
             LockHolder::Checkout => "pravo is changing this state. If it was killed, its last \
-                                     results may be only in its checkout, so release the lock there."
+                                     results may be only in its checkout, so release the lock there \
+                                     with pravo."
                 .to_owned(),
         };
         // Azure accepts only a UUID as the ID of a lease.

@@ -115,8 +115,8 @@ impl S3 {
         // If the store checks conditions, the version that was last seen saves a download.
         let seen = locked(&self.last_seen).take();
         let mut written = None;
-        if let Some(seen) =
-            seen.filter(|seen| self.checks_conditions && seen.hash == blake3::hash(previous))
+        if self.checks_conditions.load(Ordering::Relaxed)
+            && let Some(seen) = seen.filter(|seen| seen.hash == blake3::hash(previous))
         {
             written = self.upload(stored, seen.version, previous, next).await?;
         }

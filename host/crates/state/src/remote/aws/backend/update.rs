@@ -57,11 +57,17 @@ impl S3 {
     async fn take_lock_file(&self, claim: &LockClaim) -> Result<Option<Vec<u8>>, StoreFault> {
         let stored = self.stored().await?;
         let own = claim.description.as_bytes();
-        if self.has_lock.load(Ordering::Relaxed)
-            && download(&stored.bucket, &stored.lock).await?.as_deref() == Some(own)
-        {
-            return Ok(None);
+
+        // A bucket that ignores conditions would let the write replace somebody else's lock.
+        let may_overwrite = !self.checks_conditions.load(Ordering::Relaxed);
+        if may_overwrite || self.has_lock.load(Ordering::Relaxed) {
+            match download(&stored.bucket, &stored.lock).await? {
+                Some(held) if held == own => return Ok(None),
+                Some(held) if may_overwrite => return Ok(Some(held)),
+                _ => {}
+            }
         }
+
         let write = |mode| stored.write_json(&stored.lock, own, mode, &self.lock_tags);
         if write(PutMode::Create).await? {
             return Ok(None);
@@ -77,13 +83,15 @@ impl S3 {
         }
     }
 
-    async fn release_lock_file(&self, claim: &LockClaim) -> Result<(), StoreFault> {
+    /// Returns whether the lock file was still that of `claim`.
+    async fn release_lock_file(&self, claim: &LockClaim) -> Result<bool, StoreFault> {
         let stored = self.stored().await?;
         let held = download(&stored.bucket, &stored.lock).await?;
-        if held.is_some_and(|held| held == claim.description.as_bytes()) {
+        let is_own = held.is_some_and(|held| held == claim.description.as_bytes());
+        if is_own {
             delete(&stored.bucket, &stored.lock).await?;
         }
-        Ok(())
+        Ok(is_own)
     }
 
     /// Takes the lock file and the lock in DynamoDB, as far as they are configured. If the second
@@ -108,6 +116,9 @@ impl S3 {
 #[async_trait]
 impl BackendUpdater for S3 {
     async fn take_lock(&self, claim: &LockClaim) -> Result<Option<Vec<u8>>, StoreFault> {
+        if claim.is_for_checkout() && self.server.is_some() {
+            self.checks_conditions.store(false, Ordering::Relaxed);
+        }
         let held = self.take_both_locks(claim).await;
         self.has_lock
             .store(matches!(held, Ok(None)), Ordering::Relaxed);
@@ -115,12 +126,17 @@ impl BackendUpdater for S3 {
     }
 
     async fn release_lock(&self, claim: &LockClaim) -> Result<(), StoreFault> {
-        self.has_lock.store(false, Ordering::Relaxed);
+        let had_lock = self.has_lock.swap(false, Ordering::Relaxed);
         if let Some(table) = &self.lock_table {
             table.release(&self.objects.bucket, claim).await?;
         }
-        if self.uses_lock_file {
-            self.release_lock_file(claim).await?;
+        let was_lost = self.uses_lock_file && !self.release_lock_file(claim).await?;
+        if was_lost && had_lock && !self.checks_conditions.load(Ordering::Relaxed) {
+            return Err(StoreFault::explained(
+                "another run has replaced this run's lock, which the bucket does not prevent",
+                "Both runs may have created the same objects. When the other has ended, plan again, \
+                 and look for duplicates.",
+            ));
         }
         Ok(())
     }
