@@ -8,15 +8,16 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use pravo_diag::{Diagnostic, codes};
+use pravo_diag::Diagnostic;
 use pravo_hcl::eval::Evaluator;
 use pravo_hcl::syntax::Expression;
 use pravo_hcl::types::Type;
 
-use super::sources::{ConstantScope, EarlyInputs, SharedScope, name_in};
+use super::sources::{ConstantScope, EarlyInputs, SharedScope};
 use super::walk::TreeWalk;
 use crate::address::ResourceName;
 use crate::config::{Module, Protection};
+use crate::mount::check_reference;
 
 /// Whether a `prevent_destroy` that refers to variables protects its block in one call of a module.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -123,15 +124,10 @@ impl TreeWalk<'_, '_> {
 /// The errors for the variables and local values that an expression uses and `module` lacks. The
 /// plan never evaluates such an expression, so a misspelt name would pass for an unknown value.
 fn undeclared_references(module: &Module, expression: &Expression) -> Vec<Diagnostic> {
-    let mut errors = Vec::new();
-    for reference in expression.references() {
-        let (what, name) = match (reference.root, name_in(&reference)) {
-            ("var", Some(name)) if !module.variables.contains_key(name) => ("variable", name),
-            ("local", Some(name)) if !module.locals.contains_key(name) => ("local value", name),
-            _ => continue,
-        };
-        let summary = format!("this module declares no {what} `{name}`");
-        errors.push(Diagnostic::error(codes::TERRAFORM_REFERENCE, summary).at(reference.span, ""));
-    }
-    errors
+    let references = expression.references();
+    references
+        .iter()
+        .filter(|reference| matches!(reference.root, "var" | "local"))
+        .filter_map(|reference| check_reference(module, reference).err())
+        .collect()
 }

@@ -419,7 +419,7 @@ fn unset_error(variable: &Variable, role: &str, span: Span) -> Diagnostic {
         ))
 }
 
-pub(super) fn name_in<'e>(reference: &Reference<'e>) -> Option<&'e str> {
+fn name_in<'e>(reference: &Reference<'e>) -> Option<&'e str> {
     label(reference.steps.first()?)
 }
 
