@@ -87,6 +87,11 @@ impl StateCipher {
         matches!(self.methods.first(), Some(Method::AesGcm(_)))
     }
 
+    /// Whether there is a method that only decrypts.
+    pub fn has_fallback(&self) -> bool {
+        self.methods.len() > 1
+    }
+
     /// Whether there is any method, if only `unencrypted`.
     pub fn is_configured(&self) -> bool {
         !self.methods.is_empty()

@@ -282,3 +282,24 @@ fn a_new_checkout_encrypts_the_copy_after_opentofu_has_turned_encryption_on() {
     team.pravo(&replace).exits(0);
     team.assert_no_plain_text();
 }
+
+#[test]
+fn a_fallback_brings_a_copy_up_to_date_even_if_nothing_else_has_changed() {
+    let Some(team) = encrypted_team() else { return };
+    let replace = format!("{APPLY} -replace=terraform_data.database");
+    team.pravo(&replace).exits(0);
+    team.use_encryption(&encryption("aes_gcm.new", Some("aes_gcm.old")));
+    team.opentofu(&replace).exits(0);
+    team.remove("pravo.state");
+    team.checkout.shell("rm -r .pravo").exits(0);
+    team.use_encryption(&encryption("aes_gcm.new", None));
+    team.pravo(&replace)
+        .exits(0)
+        .says(&["still opens pravo's copy"]);
+
+    team.use_encryption(&encryption("aes_gcm.new", Some("aes_gcm.old")));
+    team.pravo(APPLY).exits(0);
+    let copies = team.checkout.shell("cat terraform.tfstate.pravo-serial-*");
+    let copies = copies.exits(0).stdout;
+    assert!(!copies.contains("pbkdf2.old"), "{copies}");
+}

@@ -197,8 +197,9 @@ impl SyncSession {
                 .is_none_or(|known| known.file != Some(self.snapshot.digest()));
 
             // OpenTofu may have turned encryption on or changed the passphrase, and knows nothing
-            // of pravo's copies.
-            if round == 0 && is_new && self.syncer.loader.encryption()?.own_state.encrypts() {
+            // of pravo's copies. A fallback may be there only to let them catch up.
+            let cipher = &self.syncer.loader.encryption()?.own_state;
+            if round == 0 && cipher.encrypts() && (is_new || cipher.has_fallback()) {
                 self.syncer.follow_encryption(&self.target)?;
             }
 

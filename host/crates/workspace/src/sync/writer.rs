@@ -278,11 +278,21 @@ fn keep_local_results(session: &SyncSession) -> Message {
     if session.save_unwritten(ERRORED_STATE).is_err() {
         return message!("the results are only in {DIRECTORY}, so keep this checkout");
     }
-    message!(
+    let advice = message!(
         "the results are only in this checkout; if that is discarded, keep {ERRORED_STATE}, and \
          store it with the real program's {}",
         Message::verbatim("state push")
-    )
+    );
+    let encryption = session.syncer.loader.encryption();
+    if !encryption.is_ok_and(|encryption| encryption.own_state.encrypts()) {
+        return advice;
+    }
+    let decryption = message!(
+        "that takes only plain text, which {} prints in a directory that has the `encryption` \
+         block, and the file as its terraform.tfstate",
+        Message::verbatim("tofu state pull")
+    );
+    join_lines(advice, decryption)
 }
 
 pub(super) fn as_state_error(error: Error) -> StateError {
