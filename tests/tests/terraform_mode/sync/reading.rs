@@ -118,14 +118,18 @@ resource "terraform_data" "regional" {
 #[test]
 fn what_may_decide_about_the_state_is_not_skipped() {
     let Some(team) = deployed("tofu") else { return };
+    let encrypted = r#"terraform {
+        encryption {
+            key_provider "aws_kms" "a" {}
+            method "aes_gcm" "a" { keys = key_provider.aws_kms.a }
+            state { method = method.aes_gcm.a }
+        }
+    }"#;
     for (code, reason) in [
-        (
-            "terraform {\nencryption {}\n}",
-            "`encryption` is not supported",
-        ),
+        (encrypted, "`aws_kms` is not supported"),
         (
             "terraform {\nbackend \"local\" { path = var.path }\n}",
-            "in `path` is not supported",
+            "the backend",
         ),
         ("terraform {\nbacknd \"s3\" {}\n}", "no block `backnd`"),
         ("terrafrom {}", "no block `terrafrom`"),
