@@ -12,7 +12,6 @@ use pravo_model::schema::ProviderSchema;
 use pravo_model::setting_origins::SettingOrigins;
 use pravo_model::{Path, Type, Value};
 use pravo_net::activity::{Recorder, Source};
-use pravo_net::gateway::Gateway;
 use tokio::sync::{OnceCell, watch};
 
 use crate::confine::path_resolver::resolve_links;
@@ -92,8 +91,6 @@ pub(crate) struct Session {
     pub(crate) sensitive_settings: OnceLock<Vec<Path>>,
     pub(crate) setting_origins: OnceLock<SettingOrigins>,
     slot: tokio::sync::Mutex<ProcessSlot>,
-    /// The gateway of the latest process, for callers that cannot wait for `slot`.
-    pub(crate) gateway: Mutex<Weak<Gateway>>,
     /// The files in the approved directory that its calls have named so far.
     named_inputs: Mutex<BTreeSet<PathBuf>>,
     /// What `init` would propose for its calls so far, and the lock file does not approve.
@@ -217,7 +214,6 @@ impl Session {
             sensitive_settings: OnceLock::new(),
             setting_origins: OnceLock::new(),
             slot,
-            gateway: Mutex::default(),
             named_inputs: Mutex::default(),
             unapproved: Mutex::default(),
             named_files: NamedFiles::default(),
@@ -680,10 +676,6 @@ impl Session {
             ProcessPolicy::new(&program, &self.allow, &self.schema.provider, &self.config)?;
         if let (Some(setup), Some(recorder)) = (&policy.gateway, &self.recorder) {
             setup.gateway.record_to(Arc::clone(recorder));
-        }
-
-        if let Some(setup) = &policy.gateway {
-            *lock(&self.gateway) = Arc::downgrade(&setup.gateway);
         }
 
         let plugin = Plugin::start(&self.program, &policy).await?;

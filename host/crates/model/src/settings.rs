@@ -22,8 +22,6 @@ pub struct RootSettings {
     pub refresh_all: bool,
     /// `$forget`: addresses whose objects are kept when they are removed from the specification.
     pub forget: Vec<(Address, Option<Span>)>,
-    /// Whether `$settings.parallelism` is set. Otherwise, the number of concurrent reads adapts.
-    pub has_fixed_parallelism: bool,
     /// Whether there is a `$publish`.
     pub publishes: bool,
     /// The stage of `$settings.stages` that the settings were evaluated for.

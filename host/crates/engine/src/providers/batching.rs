@@ -268,10 +268,6 @@ impl Provider for BatchingProvider {
         self.provider.call_facts()
     }
 
-    fn read_concurrency(&self) -> Option<usize> {
-        self.provider.read_concurrency()
-    }
-
     fn set_instances(&self, instances: InstanceAddresses) {
         self.provider.set_instances(instances);
     }

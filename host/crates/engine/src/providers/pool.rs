@@ -107,12 +107,6 @@ impl ProviderSlot {
         self.is_used.load(Ordering::Relaxed).then_some(running)
     }
 
-    /// How many reads and plans may be in progress when one for this provider starts.
-    pub(crate) fn read_parallelism(&self, usual: usize) -> usize {
-        let adapted = self.running().and_then(|one| one.read_concurrency());
-        adapted.map_or(usual, |adapted| adapted.max(usual))
-    }
-
     /// The provider, if it has started.
     pub(crate) fn running(&self) -> Option<Arc<RunningProvider>> {
         self.started.get()?.as_ref().ok().cloned()

@@ -369,11 +369,6 @@ impl Provider for BinaryProvider {
         self.session().announce(config);
     }
 
-    fn read_concurrency(&self) -> Option<usize> {
-        let gateway = lock(&self.session().gateway).upgrade()?;
-        gateway.read_concurrency()
-    }
-
     fn call_facts(&self) -> CallFacts {
         CallFacts {
             applies_serially: false,

@@ -214,12 +214,6 @@ pub trait Provider: Send + Sync {
         CallFacts::default()
     }
 
-    /// How many reads and plans the provider's services can take at the moment, if the host can
-    /// tell. That may raise the parallelism, but never lowers it.
-    fn read_concurrency(&self) -> Option<usize> {
-        None
-    }
-
     /// Says which instances the provider serves, for the record of its activity.
     fn set_instances(&self, _instances: InstanceAddresses) {}
 

@@ -15,10 +15,8 @@
 //! 5. `event` adds the outcome to the record of the provider's activity.
 //!
 //! A TCP connection also has to pass `policy`, and is then handled by `tcp`. The gateway's requests
-//! take the same steps in `relay`, with bodies that are streamed, and `adaptive` finds out how many
-//! of them each service can take.
+//! take the same steps in `relay`, with bodies that are streamed.
 
-mod adaptive;
 mod cassette;
 mod eks;
 mod event;
@@ -59,7 +57,6 @@ use pravo_model::opaque_arc::OpaqueArc;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
-pub use self::adaptive::MAX_ADAPTIVE_LIMIT;
 pub use self::cassette::{
     Cassette, Exchange, RecordedRequest, Recording, RecordingSession, SaveError,
 };
@@ -102,7 +99,6 @@ pub struct Network {
     roots: Arc<SystemRoots>,
     clients: Clients,
     throttles: throttle::Throttles,
-    service_limits: adaptive::ServiceLimits,
     routes: Routes,
     clusters: Mutex<HashMap<ClusterSelector, Arc<Route>>>,
     cassette: OnceLock<Cassette>,
@@ -119,7 +115,6 @@ impl Network {
             roots: Arc::new(SystemRoots::new(environment)),
             clients: Clients::default(),
             throttles: throttle::Throttles::default(),
-            service_limits: adaptive::ServiceLimits::default(),
             routes: Mutex::default(),
             clusters: Mutex::default(),
             cassette: OnceLock::new(),
@@ -149,12 +144,6 @@ impl Network {
     /// reviewed.
     pub fn refuse_tcp(&self) {
         self.refuses_tcp.store(true, Ordering::Relaxed);
-    }
-
-    /// Sets whether the number of concurrent reads through a gateway adapts to each service. At
-    /// first, it does not.
-    pub fn set_adaptive(&self, is_adaptive: bool) {
-        self.service_limits.set_enabled(is_adaptive);
     }
 
     /// The scope that was set, or else one that includes all files.
@@ -206,7 +195,6 @@ pub struct Egress {
     placeholders: Placeholders,
     /// The names of the operator's variables that the provider sees.
     visible_variables: Vec<String>,
-    used_services: adaptive::UsedServices,
 }
 
 impl fmt::Debug for Egress {
@@ -237,7 +225,6 @@ impl Egress {
             login_routes: Routes::default(),
             is_behind_gateway: false,
             approval_rules: ApprovalRules::default(),
-            used_services: adaptive::UsedServices::default(),
         }
     }
 
@@ -350,11 +337,6 @@ impl Egress {
         let mut concealed = config.clone();
         self.placeholders.conceal_settings(config, &mut concealed);
         concealed
-    }
-
-    /// How many concurrent reads the provider's services can take at the moment, if that is known.
-    pub(crate) fn read_concurrency(&self) -> Option<usize> {
-        self.used_services.lowest_limit()
     }
 
     /// Whether responses come from a recording.

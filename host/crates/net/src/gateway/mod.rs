@@ -119,12 +119,6 @@ impl Gateway {
         &self.gate
     }
 
-    /// How many concurrent reads the services of the process can take at the moment. `None` unless
-    /// the gateway has seen all of their responses.
-    pub fn read_concurrency(&self) -> Option<usize> {
-        self.egress.read_concurrency()
-    }
-
     /// Records the activity of the process from now on.
     pub fn record_to(&self, recorder: Arc<Recorder>) {
         self.egress.record_to(recorder);

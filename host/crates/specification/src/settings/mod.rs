@@ -104,8 +104,7 @@ impl SettingsReader<'_> {
                     .and_then(|number| usize::try_from(number).ok())
                 {
                     Some(parallelism) if (1..=1_000).contains(&parallelism) => {
-                        root.engine.parallelism = parallelism;
-                        root.has_fixed_parallelism = true;
+                        root.engine.parallelism = parallelism
                     }
                     _ => self.error(
                         path,

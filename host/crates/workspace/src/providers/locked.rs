@@ -164,11 +164,6 @@ impl LockedProviders {
         })
     }
 
-    /// Sets whether the number of concurrent reads adapts to each service.
-    pub(crate) fn set_adaptive(&self, is_adaptive: bool) {
-        self.sandbox.host.network().set_adaptive(is_adaptive);
-    }
-
     /// Prevents components from changing these files.
     pub(crate) fn protect(&self, files: impl IntoIterator<Item = Protected>) {
         self.sandbox.host.protect(files);

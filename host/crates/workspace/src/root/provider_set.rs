@@ -120,13 +120,6 @@ impl ProviderSet {
         self.providers.schema(package)
     }
 
-    /// Sets whether the number of concurrent reads adapts to each service.
-    pub(crate) fn set_adaptive(&self, is_adaptive: bool) {
-        if let Some(locked) = &self.locked {
-            locked.set_adaptive(is_adaptive);
-        }
-    }
-
     /// Prevents components from changing these files.
     pub fn protect(&self, files: impl IntoIterator<Item = Protected>) {
         if let Some(locked) = &self.locked {

@@ -6,7 +6,6 @@
 
 mod disclosed;
 mod download;
-mod feedback;
 mod filter;
 mod mask;
 mod record;
@@ -30,7 +29,6 @@ pub(super) use self::filter::Filter;
 pub(super) use self::mask::{GzipScanner, Masker};
 pub(crate) use self::upload::BodyBuffers;
 use self::upload::Upload;
-use super::adaptive::ServiceLimit;
 use super::event::PendingEvent;
 use super::policy::{self, CheckedRequest};
 use super::request::{self, Payload};
@@ -359,21 +357,7 @@ impl Relay<'_> {
         })
     }
 
-    /// The adaptive limit of the request's service. An apply has a fixed number of calls, and its
-    /// requests never wait for that limit.
-    fn service_limit(&self, request: &CheckedRequest) -> Option<Arc<ServiceLimit>> {
-        if self.sender.caller.phase == Phase::Apply {
-            return None;
-        }
-        let egress = self.sender.egress;
-        let service = request.aws_scope.as_ref().map(|aws| aws.service.clone());
-        let key = (request.host.clone(), service);
-        let all = &egress.network.service_limits;
-        egress.used_services.limit_for(key, all)
-    }
-
-    /// Sends the request once, as soon as its service and the host's throttle allow, and logs the
-    /// outcome.
+    /// Sends the request once, as soon as the host's throttle allows, and logs the outcome.
     ///
     /// A turn is a place among the host's concurrent requests. It is given up when the response
     /// begins or after `MAX_TURN`, whichever comes first. That timeout does not cancel the request.
@@ -383,17 +367,12 @@ impl Relay<'_> {
         credential: &ResolvedCredential,
         upload: &Mutex<Upload>,
     ) -> Result<Download, Error> {
-        let service = self.service_limit(request);
-        let admission = match &service {
-            Some(service) => Some(Arc::clone(service).admit().await),
-            None => None,
-        };
         let throttle = self.sender.throttle(&request.host);
         let turn = self.sender.await_turn(&throttle, &request.route).await?;
         let start = Instant::now();
         let mut exchange = Box::pin(self.exchange(request, credential, upload));
         let early = tokio::time::timeout(MAX_TURN, &mut exchange).await;
-        drop((turn, admission));
+        drop(turn);
         let outcome = match early {
             Ok(outcome) => outcome,
             Err(_) => exchange.await,
@@ -404,12 +383,7 @@ impl Relay<'_> {
             outcome.as_ref().err(),
             start.elapsed(),
         );
-        match service {
-            Some(service) => {
-                feedback::report(outcome, service, start.into(), request.aws_scope.is_some())
-            }
-            None => outcome,
-        }
+        outcome
     }
 
     /// Sends the request with its credential, and returns the response with secrets masked.
