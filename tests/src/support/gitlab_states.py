@@ -1,7 +1,6 @@
 """Serves Terraform's states as GitLab's documentation describes it. usage: gitlab_states.py PORT
 
 A state is at /NAME, and its lock at /NAME/lock. The login is `job` with the password `token`.
-A state that contains the word `too-large` is refused, as one over GitLab's size limit is.
 """
 
 import base64
@@ -12,6 +11,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from urllib.parse import parse_qs, urlsplit
 
 LOGIN = "Basic " + base64.b64encode(b"job:token").decode()
+MAX_STATE_BYTES = 15_000
 
 states: dict[str, bytes] = {}
 locks: dict[str, bytes] = {}
@@ -39,7 +39,7 @@ def change_lock(method: str, name: str, body: bytes) -> tuple[HTTPStatus, bytes]
 def write_state(name: str, holder: str | None, body: bytes) -> tuple[HTTPStatus, bytes]:
     if holder != lock_id(locks.get(name)):
         return HTTPStatus.CONFLICT, b""
-    if b"too-large" in body:
+    if len(body) > MAX_STATE_BYTES:
         return HTTPStatus.CONTENT_TOO_LARGE, b""
     states[name] = body
     return HTTPStatus.OK, b""

@@ -11,6 +11,11 @@ use crate::terraform_mode::{APPLY, Checkout, IS_CURRENT, MIGRATE, bucket};
 
 const IS_LOCAL: &str = "pravo's history is local to this checkout";
 
+/// A resource that takes the state beyond the size that the server for `http` accepts.
+const TOO_LARGE: &str = r#"resource "terraform_data" "large" {
+  input = join("", [for _ in range(1000) : "${"sword"}fish"])
+}"#;
+
 /// A checkout, and the start of the commands that run in it.
 struct Machine {
     checkout: Checkout,
@@ -373,8 +378,7 @@ fn results_that_the_server_refuses_are_saved_as_terraform_saves_them() {
     };
     let pravo = project.with_pravo();
     pravo.apply("a");
-    let large = r#"resource "terraform_data" "large" { input = "too-large" }"#;
-    pravo.checkout.0.write("large.tf", large);
+    pravo.checkout.0.write("large.tf", TOO_LARGE);
     pravo
         .run_with(APPLY, "ab")
         .exits(1)
@@ -385,7 +389,7 @@ fn results_that_the_server_refuses_are_saved_as_terraform_saves_them() {
     terraform
         .checkout
         .0
-        .write("errored.tfstate", errored.replace("too-large", "small"));
+        .write("errored.tfstate", errored.replace("swordfish", ""));
     terraform.run("state push errored.tfstate").exits(0);
     terraform
         .run("state list")
@@ -416,4 +420,30 @@ fn force_unlock_writes_the_results_of_a_run_that_was_killed_in_this_checkout() {
         .exits(0);
     let terraform = project.with_terraform();
     terraform.run("state list").prints(&["terraform_data.last"]);
+}
+
+#[test]
+fn results_that_the_server_refuses_are_saved_with_the_states_encryption() {
+    let Some(project) = Project::in_gitlab() else {
+        return;
+    };
+    let encryption = r#"terraform {
+        encryption {
+            key_provider "pbkdf2" "team" { passphrase = "a passphrase for this test" }
+            method "aes_gcm" "team" { keys = key_provider.pbkdf2.team }
+            state { method = method.aes_gcm.team }
+        }
+    }"#;
+    let pravo = project.checkout("PRAVO_SYNC_TFSTATE=true bin/terraform");
+    pravo.checkout.0.write("encryption.tf", encryption);
+    pravo.checkout.0.write("large.tf", TOO_LARGE);
+    pravo.run("init").exits(0);
+    pravo
+        .run_with(APPLY, "a")
+        .exits(1)
+        .says(&["tofu state pull"]);
+
+    let errored = pravo.checkout.0.read("errored.tfstate").unwrap();
+    assert!(errored.contains("encrypted_data"));
+    assert_eq!(pravo.checkout.shell("grep -rl swordfish .").stdout, "");
 }

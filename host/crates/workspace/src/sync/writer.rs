@@ -275,8 +275,12 @@ fn outdated_error(session: &SyncSession, mut cause: Error) -> StateError {
 /// Saves the results where a job in CI expects them, because its checkout may not last. Returns the
 /// advice on what to keep.
 fn keep_local_results(session: &SyncSession) -> Message {
-    if session.save_unwritten(ERRORED_STATE).is_err() {
-        return message!("the results are only in {DIRECTORY}, so keep this checkout");
+    if let Err(error) = session.save_unwritten(ERRORED_STATE) {
+        return message!(
+            "the results are only in {DIRECTORY}, so keep this checkout; they could not be saved \
+             as {ERRORED_STATE}: {}",
+            error.reason()
+        );
     }
     let advice = message!(
         "the results are only in this checkout; if that is discarded, keep {ERRORED_STATE}, and \

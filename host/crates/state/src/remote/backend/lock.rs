@@ -98,6 +98,8 @@ pub enum LockHolder<'a> {
 pub(crate) struct LockClaim {
     pub(crate) description: String,
     info: String,
+    /// Whether the holder is a [`LockHolder::Checkout`], whose bucket may ignore conditions.
+    pub(crate) is_for_checkout: bool,
 }
 
 impl LockClaim {
@@ -105,13 +107,8 @@ impl LockClaim {
     /// own lock, so the other run has been killed, or is only waiting to write what this run will
     /// write too.
     pub(crate) fn may_replace(&self, held: &[u8]) -> bool {
-        !self.is_for_checkout()
+        !self.is_for_checkout
             && serde_json::from_slice(held).is_ok_and(|held: Description| held.info == self.info)
-    }
-
-    /// Whether the holder is a [`LockHolder::Checkout`], whose bucket may ignore conditions.
-    pub(crate) fn is_for_checkout(&self) -> bool {
-        !self.info.starts_with(SHARED_STATE_INFO)
     }
 
     /// Whether `held` is this very lock, perhaps with an ID that the backend has assigned.
@@ -140,6 +137,7 @@ impl TerraformBackend {
         let claim = LockClaim {
             description: serde_json::json!(description).to_string(),
             info: description.info,
+            is_for_checkout: matches!(holder, LockHolder::Checkout),
         };
         Ok(TerraformLock {
             client: self.0.clone(),
@@ -267,6 +265,7 @@ impl TerraformLock {
                 let claim = LockClaim {
                     description: String::from_utf8_lossy(&held).into_owned(),
                     info: description.info,
+                    is_for_checkout: true,
                 };
                 client
                     .retry("delete", "lock", || updater.release_lock(&claim))

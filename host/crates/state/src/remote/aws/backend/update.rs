@@ -116,7 +116,7 @@ impl S3 {
 #[async_trait]
 impl BackendUpdater for S3 {
     async fn take_lock(&self, claim: &LockClaim) -> Result<Option<Vec<u8>>, StoreFault> {
-        if claim.is_for_checkout() && self.server.is_some() {
+        if claim.is_for_checkout && self.server.is_some() {
             self.checks_conditions.store(false, Ordering::Relaxed);
         }
         let held = self.take_both_locks(claim).await;
