@@ -68,8 +68,10 @@ impl DependencySearch<'_> {
         {
             all = timeline.source(*question);
         }
+        // Most vertices are leaves, which are not worth remembering. But finding the lists of a
+        // struct takes a pass over its fields, and each of those fields asks for them.
         let edges = self.edges(vertex);
-        if edges.is_empty() {
+        if edges.is_empty() && !matches!(vertex, DependencyVertex::Lists(_)) {
             return all;
         }
         // This ends a cycle.
