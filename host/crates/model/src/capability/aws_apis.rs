@@ -3,6 +3,7 @@
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
+use std::collections::HashMap;
 use std::sync::LazyLock;
 
 use super::aws_actions::Action;
@@ -64,9 +65,16 @@ impl AwsApi {
 
     /// The APIs that have a signing name.
     pub(super) fn signed_as(name: &str) -> impl Iterator<Item = &'static Self> {
-        Self::all().filter(move |api| {
-            api.signing_names.contains(name) && api.signing_names.split(',').any(|own| own == name)
-        })
+        static BY_NAME: LazyLock<HashMap<&str, Vec<&AwsApi>>> = LazyLock::new(|| {
+            let mut by_name = HashMap::<_, Vec<_>>::new();
+            for api in AwsApi::all() {
+                for name in api.signing_names.split(',') {
+                    by_name.entry(name).or_default().push(api);
+                }
+            }
+            by_name
+        });
+        BY_NAME.get(name).into_iter().flatten().copied()
     }
 
     /// The REST APIs that can hand out credentials, with only the paths that do.
@@ -220,5 +228,21 @@ fn matches_path<'p>(
             (word == "*" || word == segment) && matches_path(pattern, rest)
         }
         (word, segment) => word.is_none() && segment.is_none(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_index_of_signing_names_agrees_with_a_search() {
+        let known = AwsApi::all().flat_map(|api| api.signing_names.split(','));
+        for name in known.chain(["", "s", "S3", "s3,sts", "unknown"]) {
+            let has_name = |api: &&AwsApi| api.signing_names.split(',').any(|own| own == name);
+            let searched = AwsApi::all().filter(has_name).map(std::ptr::from_ref);
+            let indexed = AwsApi::signed_as(name).map(std::ptr::from_ref);
+            assert!(indexed.eq(searched), "{name}");
+        }
     }
 }
