@@ -8,7 +8,6 @@
 //! - give a certificate verifier, or reqwest's `tls_certs_only()`, the roots from [`authorities`].
 
 use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
 
 use pravo_files::Environment;
 use reqwest::Proxy;
@@ -29,9 +28,6 @@ const BUNDLES: [&str; 6] = [
 ];
 const DIRECTORIES: [&str; 2] = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
 
-/// The operating system's certificates. Each root's store and providers need them.
-static NATIVE: LazyLock<Vec<CertificateDer<'static>>> = LazyLock::new(|| load_native_certs().certs);
-
 const MAX_BUNDLE_SIZE: u64 = 16 << 20;
 
 /// Whether the environment changes which authorities are trusted.
@@ -43,15 +39,14 @@ pub(crate) fn names_authorities(environment: &Environment) -> bool {
 
 /// The certificates of the system. `SSL_CERT_FILE` takes the place of its bundle, and
 /// `SSL_CERT_DIR` that of its directories, so one variable alone still leaves the other source.
-/// Files that cannot be read are skipped. Without those variables, the certificates are read only
-/// once in a process, as in Go.
+/// Files that cannot be read are skipped. This reads from disk on every call.
 ///
 /// The library that finds the operating system's certificates also looks at these two variables in
 /// the process's own environment, and cannot be told not to. That only matters if the process has
 /// them and `environment` does not.
 pub fn authorities(environment: &Environment) -> Vec<CertificateDer<'static>> {
     if !names_authorities(environment) {
-        return NATIVE.clone();
+        return load_native_certs().certs;
     }
     let (bundle, directories) = sources(environment);
     let mut found = load_certs_from_paths(bundle, None).certs;
