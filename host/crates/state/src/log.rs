@@ -10,8 +10,9 @@
 //!
 //! Safety depends on the entry numbers. A run claims the log by writing an entry, and stops
 //! permanently if it finds another run's entry at its next number. In case someone has deleted
-//! objects or restored the store, it also checks its previous entry or the manifest before it
-//! acknowledges an entry. The lease only keeps runs from getting in each other's way.
+//! objects or restored the store, it also reads its previous entry or the manifest while it writes
+//! an entry, and checks that before it acknowledges the entry. The lease only keeps runs from
+//! getting in each other's way.
 //!
 //! The tables are built in memory. The local cache holds objects exactly as the store does, so it
 //! has the same encryption and needs no lock. Unlike a cached redb file, it also needs no second
@@ -23,11 +24,13 @@ mod cache;
 mod checkpoint;
 mod entry;
 pub(crate) mod lease;
+mod listing;
 mod manifest;
 mod past;
 mod rekey;
 mod replica;
 mod rescue;
+mod reuse;
 mod rewrite;
 mod segments;
 mod session;
@@ -53,6 +56,7 @@ use self::lease::LeaseStore;
 use self::manifest::Manifest;
 use self::replica::Replica;
 pub use self::rescue::Gap;
+pub use self::reuse::ReusedRead;
 pub(crate) use self::session::{HeldLock, LogSession};
 pub(crate) use self::traces::has_cache;
 use crate::calls::CallNotes;
@@ -109,6 +113,8 @@ struct CachedLog {
     /// The run of this process that has claimed the log. While there is one, the replica is up to
     /// date.
     claimed_by: Option<String>,
+    /// The number of [`ReusedRead`]s that exist.
+    reuses: usize,
 }
 
 impl Log {
@@ -231,13 +237,23 @@ impl Log {
         Manifest::read(self).is_ok_and(|manifest| manifest.seals(self).is_err())
     }
 
-    /// Returns the up-to-date replica. The store is asked unless this process has claimed the log.
+    /// Returns the up-to-date replica. The store is asked unless this process has claimed the log,
+    /// or has chosen to reuse its last read.
     fn current<'k>(&self, known: &'k mut CachedLog) -> Result<&'k mut Replica, StateError> {
         let replica = match known.replica.take() {
-            Some(replica) if known.claimed_by.is_some() => replica,
+            Some(replica) if known.claimed_by.is_some() || known.reuses > 0 => replica,
             earlier => self.load(earlier)?,
         };
         Ok(known.replica.insert(replica))
+    }
+
+    /// Asks the store even if the last read is being reused.
+    fn read_again(&self) -> Result<(), StateError> {
+        let mut known = locked(&self.known);
+        if known.claimed_by.is_none() {
+            known.replica = Some(self.load(known.replica.take())?);
+        }
+        Ok(())
     }
 
     fn load(&self, mut earlier: Option<Replica>) -> Result<Replica, StateError> {
@@ -302,6 +318,8 @@ impl Log {
 
         if !intents.is_empty() {
             // A run that ended after the view was taken has closed its intents.
+            let _reused = self.reuse_last_read();
+            self.read_again()?;
             let open = self.view()?.intents()?;
             intents.retain(|intent| open.contains(intent));
         }

@@ -26,7 +26,7 @@ use pravo_net::login::{LoginFailure, causes, names, process, root_cause, variabl
 pub(crate) use aws::s3;
 pub(crate) use azure::azure;
 pub use backend::{LockHolder, TerraformBackend, TerraformLock};
-pub(crate) use client::{Patience, PutOutcome, StoreClient};
+pub(crate) use client::{Patience, PendingRequest, PutOutcome, StoreClient};
 pub(crate) use file::FileObjects;
 pub(crate) use google::gcs;
 pub use logins::Logins;

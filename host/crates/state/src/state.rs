@@ -38,7 +38,7 @@ pub use self::upstream::{Pending, Upstream};
 use crate::crypto::{Keys, Passphrases};
 use crate::error::state_error;
 use crate::log::lease::LeaseStore;
-use crate::log::{Locking, Log, LogSession, StateContext};
+use crate::log::{Locking, Log, LogSession, ReusedRead, StateContext};
 use crate::remote::{
     self, Logins, RemoteStore, StoreClient, StoreFault, TerraformBackend, UnusableStore,
 };
@@ -323,6 +323,23 @@ impl State {
         match self.storage() {
             Storage::File(path) => lock::holder(path).map_or(Ok(None), |holder| Err(alive(holder))),
             Storage::Remote(_, leases) => leases.revoke(),
+        }
+    }
+
+    /// Makes views show the state as it was last read, for as long as the result is kept. If it has
+    /// not been read yet, the next view reads it.
+    pub fn reuse_last_read(&self) -> ReusedRead {
+        match self.backend() {
+            Backend::Log(log) => log.reuse_last_read(),
+            Backend::Tables(_) | Backend::Memory(_) => ReusedRead::default(),
+        }
+    }
+
+    /// Says that the lock is about to be taken. A remote state then reads its lease in the
+    /// background. Nothing is written.
+    pub fn expect_lock(&self) {
+        if let Storage::Remote(_, leases) = self.storage() {
+            leases.read_ahead();
         }
     }
 

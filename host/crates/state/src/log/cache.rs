@@ -58,18 +58,11 @@ impl Cache {
     }
 
     pub(super) fn put(&self, name: &str, bytes: &[u8]) {
-        if let Some((directory, path)) = self.0.as_ref().zip(self.path(name)) {
+        if let Some(path) = self.path(name) {
             if entry_number(name).is_some() && fs::read(&path).is_ok_and(|old| old != bytes) {
                 set_aside(&path);
             }
-            // If there is a symbolic link at this path, it is replaced, not followed.
-            let _ = fs::remove_file(&path);
-            let _ = fs::create_dir_all(directory).and_then(|()| {
-                sidecar::private()
-                    .create_new(true)
-                    .open(path)?
-                    .write_all(bytes)
-            });
+            write_copy(&path, bytes);
         }
     }
 
@@ -113,6 +106,17 @@ impl Cache {
         }
         entries
     }
+}
+
+/// Writes a file of the cache, and ignores a failure. If there is a symbolic link at the path, it is
+/// replaced, not followed.
+pub(super) fn write_copy(path: &Path, bytes: &[u8]) {
+    let _ = fs::remove_file(path);
+    let _ = path
+        .parent()
+        .map_or(Ok(()), fs::create_dir_all)
+        .and_then(|()| sidecar::private().create_new(true).open(path))
+        .and_then(|mut file| file.write_all(bytes));
 }
 
 /// Renames the copy of an entry to `NUMBER.HASH`.

@@ -8,7 +8,7 @@ use super::entry::{SNAPSHOTS, is_snapshot_name, snapshot_name};
 use super::manifest::Manifest;
 use super::rescue::none_if_damaged;
 use crate::crypto::random_id;
-use crate::remote::StoredObject;
+use crate::remote::{PendingRequest, StoredObject};
 
 impl LogSession {
     /// Records the length of the log in the manifest, so that missing entries at the end are
@@ -17,8 +17,11 @@ impl LogSession {
     /// A snapshot holds the current tables, and a segment repeats a run of entries. Both are stored
     /// before the manifest names them, and the objects that they replace are deleted only after
     /// that, so a kill leaves at most unlisted objects. This also clears the mark of an unfinished
-    /// move or restore.
-    pub(super) fn checkpoint(&mut self, with_snapshot: bool) -> Result<(), StateError> {
+    /// move or restore. The result is the deletion, which does not need the lock.
+    pub(super) fn checkpoint(
+        &mut self,
+        with_snapshot: bool,
+    ) -> Result<PendingRequest<()>, StateError> {
         let mut written = Vec::new();
         let mut obsolete = if with_snapshot {
             self.orphans()?
@@ -59,8 +62,8 @@ impl LogSession {
         Ok(name)
     }
 
-    /// Updates the manifest, and then deletes the objects in `written` and `earlier` that it does
-    /// not list.
+    /// Updates the manifest, and then starts to delete the objects in `written` and `earlier` that
+    /// it does not list.
     ///
     /// `written` are the objects that this run has just stored, and `earlier` those that they may
     /// replace. If another run has taken over, only the unlisted ones in `written` are deleted.
@@ -70,25 +73,23 @@ impl LogSession {
         written: Vec<String>,
         earlier: Vec<String>,
         change: impl FnOnce(&mut Manifest),
-    ) -> Result<(), StateError> {
+    ) -> Result<PendingRequest<()>, StateError> {
         if let Err(error) = self.update_manifest(change) {
             // Another run has taken over, and may have purged or encrypted the data in these
             // objects. After any other error, the manifest may list them.
             if error.kind == StateErrorKind::Locked {
                 let current = Manifest::read(&self.log)?;
-                self.delete_unlisted(written, &current)?;
+                self.delete_unlisted(written, &current).wait()?;
             }
             return Err(error);
         }
         self.replica.cache.trim(&self.replica.manifest);
-        self.delete_unlisted([written, earlier].concat(), &self.replica.manifest)
+        Ok(self.delete_unlisted([written, earlier].concat(), &self.replica.manifest))
     }
 
-    fn delete_unlisted(&self, names: Vec<String>, manifest: &Manifest) -> Result<(), StateError> {
-        names
-            .into_iter()
-            .filter(|name| !manifest.objects().any(|named| named == name))
-            .try_for_each(|name| self.log.client.delete(name))
+    fn delete_unlisted(&self, mut names: Vec<String>, manifest: &Manifest) -> PendingRequest<()> {
+        names.retain(|name| !manifest.objects().any(|named| named == name));
+        self.log.client.start_delete(names)
     }
 
     /// The snapshots and segments that interrupted runs left behind. Other programs may use the

@@ -17,11 +17,14 @@ use crate::crypto::random_id;
 use crate::encode::json_bytes;
 use crate::error::{state_error, system_error};
 use crate::holder::Holder;
-use crate::remote::{PutOutcome, StoreClient, StoredObject, Version};
+use crate::remote::{PendingRequest, PutOutcome, StoreClient, StoredObject, Version};
 use crate::system::{locked, uptime};
 
 const LEASE: &str = "lease";
 const RENEWALS_PER_TERM: u32 = 4;
+
+/// For how long a lease that was read ahead is used.
+const READ_AHEAD_LIFE: Duration = Duration::from_secs(2);
 
 /// The contents of the lease object.
 #[derive(Serialize, Deserialize)]
@@ -51,6 +54,8 @@ pub(crate) struct LeaseStore {
     watched: Mutex<Option<(Version, Instant)>>,
     /// Set once the store has shown that it checks conditions.
     probed: OnceLock<()>,
+    /// The read that [`Self::read_ahead`] has started, and when.
+    early_read: Mutex<Option<(PendingRequest<Option<StoredObject>>, Instant)>>,
 }
 
 impl LeaseStore {
@@ -60,7 +65,14 @@ impl LeaseStore {
             term,
             watched: Mutex::default(),
             probed: OnceLock::new(),
+            early_read: Mutex::default(),
         }
+    }
+
+    /// Starts to read the lease for [`Self::take`], so that the log can be read meanwhile.
+    pub(crate) fn read_ahead(&self) {
+        locked(&self.early_read)
+            .get_or_insert_with(|| (self.client.start_get(LEASE), Instant::now()));
     }
 
     pub(crate) fn status(&self) -> Result<Option<LockStatus>, StateError> {
@@ -108,7 +120,9 @@ impl LeaseStore {
         }))
     }
 
-    /// Takes the lease. Also returns the previous holder if its lease had expired.
+    /// Takes the lease, and runs `once_held` while the store is being checked for ignored
+    /// conditions. So `once_held` must only read. Also returns the previous holder if its lease had
+    /// expired.
     ///
     /// The term is counted from before the write was sent, so that this run never believes in its
     /// lease for longer than others do. The probe for ignored conditions comes after
@@ -116,11 +130,21 @@ impl LeaseStore {
     pub(super) fn take(
         self: &Arc<Self>,
         holder: &Holder,
+        once_held: impl FnOnce() -> Result<(), StateError>,
     ) -> Result<(Lease, Option<Holder>), StateError> {
-        let found = self.client.get(LEASE)?;
+        let early_read = locked(&self.early_read).take();
+        let (found, is_early) = match early_read {
+            Some((read, begun)) if begun.elapsed() < READ_AHEAD_LIFE => (read.wait()?, true),
+            _ => (self.client.get(LEASE)?, false),
+        };
         let before = self.status_of(found.as_ref())?;
         if before.as_ref().is_some_and(|status| !status.lapsed) {
-            return Err(self.refusal(before));
+            // The holder may have finished since an early read.
+            return if is_early {
+                self.take(holder, once_held)
+            } else {
+                Err(self.refusal(before))
+            };
         }
 
         let sent = uptime();
@@ -129,6 +153,7 @@ impl LeaseStore {
         let expected = found.map(|found| found.version);
         let mut version = match self.client.put(LEASE, bytes.clone(), expected)? {
             PutOutcome::Written(version) => version,
+            PutOutcome::Conflict(_) if is_early => return self.take(holder, once_held),
             PutOutcome::Conflict(winner) => {
                 return Err(self.refusal(self.status_of(winner.as_ref())?));
             }
@@ -145,17 +170,16 @@ impl LeaseStore {
             version: Mutex::new(version),
             until: Mutex::new(Some(sent + self.term)),
         })?;
-        if self.probed.get().is_none() {
-            if let Err(error) = self.probe_false_conditions(&bytes) {
-                drop(lease);
-                if is_first {
-                    self.remove_if_useless();
-                }
-                return Err(error);
+        let probes = self.start_false_probes(&bytes);
+        let read = once_held();
+        if let Err(error) = self.require_rejections(probes) {
+            drop(lease);
+            if is_first {
+                self.remove_if_useless();
             }
-            self.probed.get_or_init(|| ());
+            return Err(error);
         }
-        Ok((lease, before.map(|status| status.holder)))
+        read.map(|()| (lease, before.map(|status| status.holder)))
     }
 
     /// Deletes the lease that this run has just created, if the store has no conditional writes.
@@ -172,7 +196,8 @@ impl LeaseStore {
     fn probe_true_condition(&self, own: &[u8], version: Version) -> Result<Version, StateError> {
         if let Some(replaced) = self
             .client
-            .accepts(LEASE, own.to_vec(), Some(version.clone()))?
+            .start_probe(LEASE, own.to_vec(), Some(version.clone()))
+            .wait()?
         {
             return Ok(replaced);
         }
@@ -194,19 +219,34 @@ impl LeaseStore {
         }
     }
 
-    /// Tries two writes that the store must reject. If it accepts them, it has only overwritten
-    /// this run's own lease.
-    fn probe_false_conditions(&self, own: &[u8]) -> Result<(), StateError> {
+    /// Starts two writes that the store must reject, unless it has done so before. If it accepts
+    /// them, it has only overwritten this run's own lease.
+    fn start_false_probes(&self, own: &[u8]) -> Vec<FalseProbe> {
+        if self.probed.get().is_some() {
+            return Vec::new();
+        }
         let wrong = Version {
             e_tag: Some(format!("\"{:032}\"", 0)),
             version: Some("1".to_owned()),
         };
-        for (expected, condition) in [(None, "If-None-Match"), (Some(wrong), "If-Match")] {
-            if self
-                .client
-                .accepts(LEASE, own.to_vec(), expected)?
-                .is_some()
-            {
+        [(None, "If-None-Match"), (Some(wrong), "If-Match")]
+            .into_iter()
+            .map(|(expected, condition)| FalseProbe {
+                condition,
+                write: self.client.start_probe(LEASE, own.to_vec(), expected),
+            })
+            .collect()
+    }
+
+    /// Fails unless the store rejects each probe.
+    fn require_rejections(&self, probes: Vec<FalseProbe>) -> Result<(), StateError> {
+        // Wait for all of them first, because a late one could undo the release of the lease.
+        let outcomes: Vec<_> = probes
+            .into_iter()
+            .map(|probe| (probe.condition, probe.write.wait()))
+            .collect();
+        for (condition, accepted) in outcomes {
+            if accepted?.is_some() {
                 self.client.note_lack_of_conditions();
                 let message = format!(
                     "the backend of the state {} ignores conditions: it accepted a write that \
@@ -218,6 +258,7 @@ impl LeaseStore {
                 return Err(state_error(StateErrorKind::System, message, help));
             }
         }
+        self.probed.get_or_init(|| ());
         Ok(())
     }
 
@@ -286,6 +327,13 @@ impl LeaseStore {
         }
         Ok(None)
     }
+}
+
+/// A write whose condition is false.
+struct FalseProbe {
+    /// The header with the condition.
+    condition: &'static str,
+    write: PendingRequest<Option<Version>>,
 }
 
 /// A lease that this run has taken.

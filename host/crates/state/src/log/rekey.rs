@@ -41,7 +41,7 @@ impl Log {
         }
         if segments.iter().any(|name| self.is_unusable(name)) {
             // A damaged segment must not stay behind with the earlier key, so replace it.
-            session.checkpoint(false)?;
+            session.checkpoint(false)?.wait()?;
             segments = session.segment_names();
             segments
                 .iter()
@@ -56,7 +56,7 @@ impl Log {
         })?;
         in_parallel(entries, |name| session.reseal(&name).map(|()| None::<()>))?;
         segments.iter().try_for_each(|name| session.reseal(name))?;
-        session.checkpoint(!session.replica.is_empty())?;
+        session.checkpoint(!session.replica.is_empty())?.wait()?;
         session.use_seals(seal.into())
     }
 }

@@ -7,7 +7,8 @@ use redb::Database;
 
 use super::Log;
 use super::cache::Cache;
-use super::entry::{ENTRIES, LogTip, entry_name, entry_number};
+use super::entry::{LogTip, entry_name};
+use super::listing::EntryListing;
 use super::manifest::Manifest;
 use super::rescue::offer_rescue;
 use super::walk::EntryWalk;
@@ -43,6 +44,11 @@ impl Replica {
     /// A replica holds the tables of a log in memory. The earlier one is valid unless the log was
     /// recreated, rekeyed or pruned, and then only the entries after its tip are read.
     pub(super) fn load(log: &Log, earlier: Option<Self>) -> Result<Self, StateError> {
+        let expected_length = match &earlier {
+            Some(earlier) => Some(earlier.tip.number),
+            None => log.hinted_length(),
+        };
+        let early_listing = expected_length.map(|length| EntryListing::start(log, length));
         let manifest = Manifest::read(log)?;
         let is_same_log = |Self { manifest: old, .. }: &Self| {
             old.id == manifest.id && old.keyring == manifest.keyring && old.first == manifest.first
@@ -55,10 +61,17 @@ impl Replica {
             None => Self::of(log, manifest)?,
         };
 
+        let known_length = replica.known_length();
+        let listing = match early_listing {
+            Some(listing) => listing.reaching_back_to(log, known_length),
+            None => EntryListing::start(log, known_length),
+        };
         if replica.is_empty() {
             replica.read_snapshot(log)?;
         }
-        replica.read_entries(log).map(|()| replica)
+        replica.read_entries(log, listing)?;
+        log.note_length(&replica.manifest);
+        Ok(replica)
     }
 
     /// The log before its first entry.
@@ -120,11 +133,12 @@ impl Replica {
 
     /// The number of the last entry that the log should have.
     pub(super) fn last_number(&self, log: &Log) -> Result<u64, StateError> {
-        let listed = log.client.list(ENTRIES, entry_name(self.tip.number))?;
-        Ok(listed
-            .iter()
-            .filter_map(|name| entry_number(name))
-            .fold(self.manifest.entries, u64::max))
+        EntryListing::start(log, self.known_length()).last_number(&self.manifest)
+    }
+
+    /// How many entries the log is known to have without a listing.
+    fn known_length(&self) -> u64 {
+        self.tip.number.max(self.manifest.entries)
     }
 
     /// Applies the entries after the tip. If the store has lost an entry, the cache is kept,
@@ -133,12 +147,12 @@ impl Replica {
     /// All entries are applied in one transaction, but the tip moves with each, so the replica must
     /// be dropped after an error. A missing entry is an error, except in a partial log, which ends
     /// there or continues from the cache.
-    fn read_entries(&mut self, log: &Log) -> Result<(), StateError> {
+    fn read_entries(&mut self, log: &Log, listing: EntryListing) -> Result<(), StateError> {
         // The end of a partial log may not be the store's, so it is read only once.
         if log.is_partial && self.expected > 0 {
             return Ok(());
         }
-        let last = self.last_number(log)?;
+        let last = listing.last_number(&self.manifest)?;
         self.expected = last;
         if last > 0 && self.manifest.version.is_none() {
             return Err(log.damaged("it has entries, but its manifest is missing"));

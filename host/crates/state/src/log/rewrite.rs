@@ -47,7 +47,8 @@ impl LogSession {
             manifest.first = first;
             manifest.snapshot = Some(snapshot);
             manifest.segments = Vec::new();
-        })?;
+        })?
+        .wait()?;
 
         // Readers no longer need the earlier entries, so they can be erased.
         let unknown = in_parallel(self.replica.manifest.erased + 1..first, |name| {

@@ -16,7 +16,7 @@ use super::replica::Replica;
 use super::rewrite::TOMBSTONE;
 use super::unrecorded::{self, UnrecordedFile};
 use super::writing::LogSink;
-use super::{Locking, Log};
+use super::{Locking, Log, ReusedRead};
 use crate::calls::{self, CallNotes, CallRecorder};
 use crate::commit::Commit;
 use crate::error::{state_error, system_error, went_back};
@@ -54,6 +54,9 @@ pub(crate) struct LogSession {
     written: Option<blake3::Hash>,
     /// Whether the store has turned out to have lost the entry in `written`.
     pub(super) has_lost_entries: bool,
+    /// A log that does not exist yet cannot be claimed. Until this session creates it, the lock is
+    /// what keeps the last read current.
+    read_under_lock: Option<ReusedRead>,
 }
 
 impl LogSession {
@@ -64,13 +67,15 @@ impl LogSession {
     /// next write conflict. The log is read again after the lock has been taken, and saved results
     /// are recorded only after the claim.
     pub(crate) fn lock(log: &Arc<Log>, command: &str) -> Result<Self, StateError> {
-        // An unreadable state is rejected before anything is written, even a lease.
+        // An unreadable state is rejected before anything is written, even a lease. Any earlier
+        // read will do for that.
+        let reused = log.reuse_last_read();
         log.current(&mut locked(&log.known))?;
 
         let (lock, holder, lapsed) = match &log.locking {
             Locking::Lease(leases) => {
                 let holder = Holder::new(command, &log.context.environment)?;
-                let (lease, lapsed) = leases.take(&holder)?;
+                let (lease, lapsed) = leases.take(&holder, || log.read_again())?;
                 (HeldLock::Lease(lease), holder, lapsed)
             }
             Locking::File(file) => {
@@ -81,7 +86,9 @@ impl LogSession {
         };
 
         let mut session = Self::new(log, holder, lock)?;
-        if !session.replica.is_empty() {
+        if session.replica.is_empty() {
+            session.read_under_lock = Some(reused);
+        } else {
             session.claim()?;
             session.recover()?;
         }
@@ -105,6 +112,7 @@ impl LogSession {
             unconfirmed: None,
             written: None,
             has_lost_entries: false,
+            read_under_lock: None,
         })
     }
 
@@ -178,7 +186,7 @@ impl LogSession {
             image: Some(image),
             ..Commit::default()
         })?;
-        self.checkpoint(true)
+        self.checkpoint(true)?.wait()
     }
 
     /// Appends a commit. It is applied locally first, so the log never gets an entry that readers
@@ -240,19 +248,33 @@ impl LogSession {
     /// Writes the next entry, and verifies that readers will find it. Its number may be free only
     /// because objects were deleted, and the state may have been restored or recreated since then.
     ///
-    /// While the lease holds, it is enough that the previous entry is still there. Unlike the
-    /// manifest, that entry also reveals a store that has lost only the latest writes.
+    /// While the lease holds, it is enough that what this session last saw is still there, and that
+    /// is read during the write. Unlike the manifest, the previous entry also reveals a store that
+    /// has lost only the latest writes.
     ///
-    /// Otherwise the manifest decides, as it does for a session's first entry. An entry that
-    /// another run has already continued from is accepted, because it has become part of the log. A
-    /// log in a file has no lease, and needs none of these checks.
+    /// Otherwise the manifest decides, as it is after the write. An entry that another run has
+    /// already continued from is accepted, because it has become part of the log. A log in a file
+    /// has no lease, and needs none of these checks.
     fn store_entry(&self, entry: &[u8], sealed: &[u8]) -> Result<(), StateError> {
         let log = &self.log;
         let tip = self.replica.tip.after(entry);
         let name = entry_name(tip.number);
-        let version = self.put(&name, sealed.to_vec(), None)?;
+        let Some(lease) = self.validity() else {
+            return self.put(&name, sealed.to_vec(), None).map(drop);
+        };
 
-        if let Some(lease) = self.validity()
+        let last_seen = match self.written {
+            Some(_) => entry_name(self.replica.tip.number),
+            None => MANIFEST.to_owned(),
+        };
+        let (outcome, found) = log.client.put_and_get(&name, sealed.to_vec(), last_seen)?;
+        let version = self.require_written(&name, outcome)?;
+        let is_unchanged = found.is_some_and(|found| match self.written {
+            Some(written) => blake3::hash(&found.bytes) == written,
+            None => Some(found.version) == self.replica.manifest.version,
+        });
+
+        if !(is_unchanged && lease.is_current())
             && let is_continued = self.has_last_entry()?
             && !(is_continued && self.written.is_some() && lease.is_current())
         {
@@ -308,7 +330,11 @@ impl LogSession {
         bytes: Vec<u8>,
         expected: Option<Version>,
     ) -> Result<Version, StateError> {
-        match self.log.client.put(name, bytes, expected)? {
+        self.require_written(name, self.log.client.put(name, bytes, expected)?)
+    }
+
+    fn require_written(&self, name: &str, outcome: PutOutcome) -> Result<Version, StateError> {
+        match outcome {
             PutOutcome::Written(version) => Ok(version),
             PutOutcome::Conflict(_) => Err(self.taken_over(name)),
         }
@@ -352,11 +378,13 @@ impl LogSession {
         &mut self,
         change: impl FnOnce(&mut Manifest),
     ) -> Result<(), StateError> {
+        self.read_under_lock = None;
         let mut manifest = self.replica.manifest.clone();
         manifest.entries = self.replica.tip.number;
         change(&mut manifest);
         manifest.version = Some(self.put(MANIFEST, manifest.bytes(), manifest.version.clone())?);
         self.replica.cache = Cache::open(&self.log, &manifest);
+        self.log.note_length(&manifest);
         self.replica.manifest = manifest;
         Ok(())
     }

@@ -19,7 +19,7 @@ use crate::calls::CallNotes;
 use crate::commit::Commit;
 use crate::error::printable;
 use crate::operator::{Operator, Warning};
-use crate::remote::{Patience, StoreFault};
+use crate::remote::{Patience, PendingRequest, StoreFault};
 use crate::writer::CommitSink;
 
 /// How many times its timeout a transaction waits for the store.
@@ -33,6 +33,27 @@ pub(super) struct LogSink {
     outage: Arc<Outage>,
     /// The commit that has failed, unless another run has taken over.
     failed: Option<Commit>,
+    /// This is dropped after the session, so the lease is released while the deletion runs.
+    cleanup: Cleanup,
+}
+
+/// The deletion of the objects that a checkpoint has replaced. Dropping it waits for its end.
+#[derive(Default)]
+struct Cleanup(Option<PendingRequest<()>>);
+
+impl Cleanup {
+    fn wait(&mut self) {
+        if let Some(Err(error)) = self.0.take().map(PendingRequest::wait) {
+            // The run that writes the next snapshot finds these objects.
+            tracing::warn!(%error, "replaced snapshots were not deleted");
+        }
+    }
+}
+
+impl Drop for Cleanup {
+    fn drop(&mut self) {
+        self.wait();
+    }
 }
 
 /// What is shared with the requests that are being repeated.
@@ -85,6 +106,7 @@ impl LogSink {
             session,
             outage,
             failed: None,
+            cleanup: Cleanup::default(),
         })
     }
 
@@ -123,9 +145,15 @@ impl LogSink {
 
     fn checkpoint(&mut self) {
         let needs_snapshot = self.session.replica.needs_snapshot(&self.session.log);
-        if let Err(error) = self.session.checkpoint(needs_snapshot) {
+        match self.session.checkpoint(needs_snapshot) {
+            Ok(deletion) => self.cleanup.0 = Some(deletion),
             // All data is already in the log, and the next run tries again.
-            tracing::warn!(%error, "no checkpoint was written");
+            Err(error) => tracing::warn!(%error, "no checkpoint was written"),
+        }
+
+        // A file is closed together with its session.
+        if self.session.validity().is_none() {
+            self.cleanup.wait();
         }
     }
 }

@@ -2,11 +2,11 @@
 //! busy plan cannot delay the renewal of a lease.
 
 use std::pin::pin;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, LazyLock, Mutex, mpsc};
 use std::time::{Duration, Instant};
 
-use futures::future::{BoxFuture, Either, select, try_join_all};
+use futures::future::{BoxFuture, Either, join, select, try_join_all};
 use pravo_model::state::{StateError, StateErrorKind};
 use tokio::runtime::{Builder, Runtime};
 
@@ -28,6 +28,23 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 const SLOW_FIRST_CONTACT: Duration = Duration::from_secs(5);
 /// A store that has never responded is more likely to be misspelled than busy.
 const ATTEMPTS_AT_FIRST_CONTACT: u32 = 6;
+
+/// How much later than a read a write may end, for the two to count as simultaneous.
+const SIMULTANEOUS: Duration = Duration::from_secs(1);
+
+/// A request that runs in the background. It goes on even if this is dropped.
+#[must_use]
+pub(crate) struct PendingRequest<T>(mpsc::Receiver<Result<T, StateError>>);
+
+impl<T> PendingRequest<T> {
+    /// Blocks until the request has ended.
+    pub(crate) fn wait(self) -> Result<T, StateError> {
+        self.0.recv().unwrap_or_else(|_| {
+            let message = "a request to the state ended without a response".to_owned();
+            Err(state_error(StateErrorKind::System, message, ""))
+        })
+    }
+}
 
 /// The outcome of a conditional write.
 pub(crate) enum PutOutcome {
@@ -53,6 +70,8 @@ pub(crate) struct StoreClient<Store: ?Sized = dyn ObjectStorage> {
     has_backend_login: bool,
     timeout: Duration,
     has_answered: Arc<AtomicBool>,
+    /// Set once the operator has been told that the first answer is slow.
+    is_wait_reported: Arc<AtomicBool>,
     /// Set once the store has refused, ignored or misjudged the condition of a write.
     lacks_conditions: Arc<AtomicBool>,
     patience: Arc<Mutex<Option<Arc<dyn Patience>>>>,
@@ -68,6 +87,7 @@ impl<Store: ?Sized> Clone for StoreClient<Store> {
             has_backend_login: self.has_backend_login,
             timeout: self.timeout,
             has_answered: self.has_answered.clone(),
+            is_wait_reported: self.is_wait_reported.clone(),
             lacks_conditions: self.lacks_conditions.clone(),
             patience: self.patience.clone(),
             operator: self.operator.clone(),
@@ -117,6 +137,12 @@ impl StoreClient {
         Ok(self.get_all(vec![name.to_owned()])?.pop().flatten())
     }
 
+    pub(crate) fn start_get(&self, name: &'static str) -> PendingRequest<Option<StoredObject>> {
+        self.start("read", |client| async move {
+            client.retry("get", name, || client.objects.get(name)).await
+        })
+    }
+
     /// Reads objects concurrently.
     pub(crate) fn get_all(
         &self,
@@ -148,6 +174,36 @@ impl StoreClient {
                     client.put_once(&name, &bytes, expected.as_ref())
                 })
                 .await
+        })
+    }
+
+    /// Like [`Self::put`], and reads the object `other` at the same time.
+    ///
+    /// That object is returned only if it shows the store as the write has found it. After a slow or
+    /// a repeated write, the store may have been restored in between.
+    pub(crate) fn put_and_get(
+        &self,
+        name: &str,
+        bytes: Vec<u8>,
+        other: String,
+    ) -> Result<(PutOutcome, Option<StoredObject>), StateError> {
+        let name = name.to_owned();
+        self.run_blocking("write", |client| async move {
+            let begun = Instant::now();
+            let attempts = AtomicU32::new(0);
+            let write = client.retry("put", &name, || {
+                attempts.fetch_add(1, Ordering::Relaxed);
+                client.put_once(&name, &bytes, None)
+            });
+            let read = tokio::time::timeout(SIMULTANEOUS, client.objects.get(&other));
+            let (written, read) = join(write, read).await;
+
+            let is_simultaneous =
+                attempts.load(Ordering::Relaxed) == 1 && begun.elapsed() < SIMULTANEOUS;
+            match read {
+                Ok(Ok(found)) if is_simultaneous => Ok((written?, found)),
+                _ => Ok((written?, None)),
+            }
         })
     }
 
@@ -191,15 +247,15 @@ impl StoreClient {
         written
     }
 
-    /// Returns the new version if the store accepts a write. Unlike [`Self::put`], this does not
-    /// ask why it was rejected.
-    pub(crate) fn accepts(
+    /// Starts a write whose result is the new version, if the store accepts it. Unlike
+    /// [`Self::put`], this does not ask why it was rejected.
+    pub(crate) fn start_probe(
         &self,
         name: &'static str,
         bytes: Vec<u8>,
         expected: Option<Version>,
-    ) -> Result<Option<Version>, StateError> {
-        self.run_blocking("write", |client| async move {
+    ) -> PendingRequest<Option<Version>> {
+        self.start("write", |client| async move {
             client
                 .retry("put", name, || {
                     client.put_on_condition(name, &bytes, expected.as_ref())
@@ -213,7 +269,15 @@ impl StoreClient {
         folder: &'static str,
         after: String,
     ) -> Result<Vec<String>, StateError> {
-        self.run_blocking("read", |client| async move {
+        self.start_list(folder, after).wait()
+    }
+
+    pub(crate) fn start_list(
+        &self,
+        folder: &'static str,
+        after: String,
+    ) -> PendingRequest<Vec<String>> {
+        self.start("read", |client| async move {
             client
                 .retry("list", folder, || client.objects.list(folder, &after))
                 .await
@@ -221,10 +285,16 @@ impl StoreClient {
     }
 
     pub(crate) fn delete(&self, name: String) -> Result<(), StateError> {
-        self.run_blocking("write", |client| async move {
-            client
-                .retry("delete", &name, || client.objects.delete(&name))
-                .await
+        self.start_delete(vec![name]).wait()
+    }
+
+    /// Starts to delete objects concurrently.
+    pub(crate) fn start_delete(&self, names: Vec<String>) -> PendingRequest<()> {
+        self.start("write", |client| async move {
+            let deletions = names
+                .iter()
+                .map(|name| client.retry("delete", name, || client.objects.delete(name)));
+            try_join_all(deletions).await.map(drop)
         })
     }
 
@@ -249,7 +319,7 @@ impl StoreClient {
     }
 }
 
-impl<Store: ?Sized> StoreClient<Store> {
+impl<Store: ?Sized + Send + Sync + 'static> StoreClient<Store> {
     pub(super) fn of(objects: Arc<Store>, state: &str, timeout: Duration) -> Self {
         Self {
             objects,
@@ -258,6 +328,7 @@ impl<Store: ?Sized> StoreClient<Store> {
             has_backend_login: false,
             timeout,
             has_answered: Arc::default(),
+            is_wait_reported: Arc::default(),
             lacks_conditions: Arc::default(),
             operator: None,
             patience: Arc::default(),
@@ -355,12 +426,32 @@ impl<Store: ?Sized> StoreClient<Store> {
     where
         F: Future<Output = Result<T, StoreFault>> + Send + 'static,
     {
-        let runtime = RUNTIME
-            .as_ref()
-            .map_err(|error| self.error(doing, StoreFault::Refused(error.to_string())))?;
+        self.start(doing, request).wait()
+    }
+
+    /// Like [`Self::run_blocking`], but returns at once.
+    fn start<T: Send + 'static, F>(
+        &self,
+        doing: &str,
+        request: impl FnOnce(Self) -> F,
+    ) -> PendingRequest<T>
+    where
+        F: Future<Output = Result<T, StoreFault>> + Send + 'static,
+    {
         let (sender, receiver) = mpsc::channel();
+        let runtime = match &*RUNTIME {
+            Ok(runtime) => runtime,
+            Err(error) => {
+                let fault = StoreFault::Refused(error.to_string());
+                let _ = sender.send(Err(self.error(doing, fault)));
+                return PendingRequest(receiver);
+            }
+        };
+
         let request = request(self.clone());
         let interrupt = self.watch_first_contact();
+        let client = self.clone();
+        let doing = doing.to_owned();
         runtime.spawn(async move {
             let request = pin!(request);
             let interrupt = pin!(interrupt);
@@ -368,15 +459,13 @@ impl<Store: ?Sized> StoreClient<Store> {
                 Either::Left((result, _)) => result,
                 Either::Right((fault, _)) => Err(fault),
             };
+            let result = result.map_err(|fault| client.error(&doing, fault));
+
+            // The caller may expect its handle to the store to be the last one.
+            drop(client);
             sender.send(result).is_ok()
         });
-
-        let result = receiver.recv().unwrap_or_else(|_| {
-            Err(StoreFault::Refused(
-                "the request ended without a response".to_owned(),
-            ))
-        });
-        result.map_err(|fault| self.error(doing, fault))
+        PendingRequest(receiver)
     }
 
     /// Returns a future that tells the operator if the store is slow to give its first answer. The
@@ -385,6 +474,7 @@ impl<Store: ?Sized> StoreClient<Store> {
         let operator = self.operator.clone();
         let state = self.state.clone();
         let has_answered = self.has_answered.clone();
+        let is_reported = self.is_wait_reported.clone();
         Box::pin(async move {
             tokio::time::sleep(SLOW_FIRST_CONTACT).await;
             let waiting = || {
@@ -394,7 +484,9 @@ impl<Store: ?Sized> StoreClient<Store> {
                     operator.as_ref()
                 }
             };
-            if let Some(operator) = waiting() {
+            if let Some(operator) = waiting()
+                && !is_reported.swap(true, Ordering::Relaxed)
+            {
                 operator.note(&format!(
                     "Waiting for the state {state}: its backend or its login has not answered yet."
                 ));

@@ -34,6 +34,9 @@ impl State {
         if let Some(id) = self.log_id() {
             crate::log::remove_cache(&self.context.root, &id);
         }
+        if let Storage::Remote(log, _) = self.storage() {
+            log.forget_length();
+        }
     }
 
     /// Looks for traces of other states near a state that has no transactions. This takes several

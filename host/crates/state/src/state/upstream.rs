@@ -133,6 +133,7 @@ impl Follower {
     /// Returns the stored state with the upstream's pending transaction applied.
     pub(super) fn view(&self, state: &State) -> Result<View, StateError> {
         let stored = self.stored_view(state)?;
+        let _reused = state.reuse_last_read();
         let Some(pending) = self.upstream.pending(&stored)? else {
             return Ok(stored);
         };
@@ -158,6 +159,7 @@ impl Follower {
     /// gets the key that the upstream derives.
     fn stored_view(&self, state: &State) -> Result<View, StateError> {
         let mut view = state.usable_view();
+        let _reused = state.reuse_last_read();
         // The substitute may be unusable too, for example if it has an earlier passphrase.
         for _ in 0..2 {
             let stored = view.as_ref().map(|view| view as &dyn StateView);

@@ -119,7 +119,8 @@ fn the_history_of_2000_transactions_takes_at_most_50_requests() {
             })
             .unwrap();
         // The snapshot of a large state lags behind.
-        session.checkpoint(transaction == 1970).unwrap();
+        let deletion = session.checkpoint(transaction == 1970).unwrap();
+        deletion.wait().unwrap();
     }
     drop(session);
     let read_log = |state: State| {
