@@ -8,11 +8,11 @@ mod complaint;
 pub mod exchange;
 mod netrc;
 
-use std::cell::OnceCell;
 use std::error::Error as StdError;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use http::StatusCode;
@@ -185,7 +185,7 @@ pub struct Client {
     timeout: Duration,
     retries: u32,
     /// Built for the first request, because loading the system's certificates takes time.
-    inner: OnceCell<Result<blocking::Client, String>>,
+    inner: OnceLock<Result<blocking::Client, String>>,
 }
 
 impl Client {
@@ -196,7 +196,7 @@ impl Client {
             environment: environment.clone(),
             timeout,
             retries,
-            inner: OnceCell::new(),
+            inner: OnceLock::new(),
         }
     }
 

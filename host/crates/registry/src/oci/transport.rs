@@ -1,9 +1,9 @@
 //! Sending a request to a registry: the scheme, and authentication.
 
-use std::cell::RefCell;
 use std::collections::{HashMap, HashSet};
 use std::io::{self, Write};
 use std::num::NonZeroU32;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use base64::Engine as _;
@@ -45,11 +45,16 @@ pub struct Client {
     environment: Environment,
     helper_refusal: Option<String>,
     /// The hosts that [`Scheme::Automatic`] reaches over plain HTTP.
-    plain_hosts: RefCell<HashSet<String>>,
-    logins: RefCell<HashMap<RepositoryName, Option<Login>>>,
-    helper_logins: RefCell<HelperLogins>,
+    plain_hosts: Mutex<HashSet<String>>,
+    logins: Mutex<HashMap<RepositoryName, Option<Login>>>,
+    helper_logins: Mutex<HelperLogins>,
     /// The last `Authorization` header of each repository.
-    authorizations: RefCell<HashMap<RepositoryName, String>>,
+    authorizations: Mutex<HashMap<RepositoryName, String>>,
+}
+
+/// Locks a mutex whose data stays consistent even if a holder panics.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Client {
@@ -67,20 +72,17 @@ impl Client {
             }),
             environment: environment.clone(),
             helper_refusal: None,
-            plain_hosts: RefCell::default(),
-            logins: RefCell::default(),
-            helper_logins: RefCell::default(),
-            authorizations: RefCell::default(),
+            plain_hosts: Mutex::default(),
+            logins: Mutex::default(),
+            helper_logins: Mutex::default(),
+            authorizations: Mutex::default(),
         }
     }
 
     /// Makes [`Scheme::Automatic`] use plain HTTP for these hosts.
     #[must_use]
-    pub(crate) fn with_plain_http(
-        mut self,
-        hosts: impl IntoIterator<Item = impl AsRef<str>>,
-    ) -> Self {
-        self.plain_hosts.get_mut().extend(
+    pub(crate) fn with_plain_http(self, hosts: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
+        lock(&self.plain_hosts).extend(
             hosts
                 .into_iter()
                 .map(|host| host.as_ref().to_ascii_lowercase()),
@@ -110,20 +112,20 @@ impl Client {
 
     /// The user's login for a repository, which is looked up only once.
     fn login(&self, name: &RepositoryName) -> Result<Option<Login>> {
-        if let Some(login) = self.logins.borrow().get(name) {
+        if let Some(login) = lock(&self.logins).get(name) {
             return Ok(login.clone());
         }
         let login = docker::find(
             name,
             &self.environment,
             self.helper_refusal.as_deref(),
-            &mut self.helper_logins.borrow_mut(),
+            &mut lock(&self.helper_logins),
         );
         let login = login.map_err(|reason| Error::Login {
             host: name.host().to_owned(),
             reason,
         })?;
-        self.logins.borrow_mut().insert(name.clone(), login.clone());
+        lock(&self.logins).insert(name.clone(), login.clone());
         Ok(login)
     }
 
@@ -193,8 +195,7 @@ impl Repository<'_> {
     pub(super) fn request(&self, method: Method, path: &str) -> Result<Request> {
         let host = self.name.host();
         let is_plain = self.scheme == Scheme::Http
-            || (self.scheme == Scheme::Automatic
-                && self.client.plain_hosts.borrow().contains(host));
+            || (self.scheme == Scheme::Automatic && lock(&self.client.plain_hosts).contains(host));
         let server = if docker::is_docker_hub(host) {
             "registry-1.docker.io"
         } else {
@@ -238,15 +239,12 @@ impl Repository<'_> {
             .token
             .as_deref()
             .map(bearer)
-            .or_else(|| client.authorizations.borrow().get(&self.name).cloned());
+            .or_else(|| lock(&client.authorizations).get(&self.name).cloned());
         let mut reply = match client.exchange(&request, new_body) {
             Err(Error::NotTls { .. })
                 if self.scheme == Scheme::Automatic && self.name.is_loopback() =>
             {
-                client
-                    .plain_hosts
-                    .borrow_mut()
-                    .insert(self.name.host().to_owned());
+                lock(&client.plain_hosts).insert(self.name.host().to_owned());
                 // Changing between these two schemes cannot fail.
                 let _ = request.url.set_scheme("http");
                 client.exchange(&request, new_body)?
@@ -261,10 +259,7 @@ impl Repository<'_> {
             && let Some(challenge) = Challenge::find(reply.header("www-authenticate"))
             && let Some(authorization) = self.answer_challenge(challenge, &request)?
         {
-            client
-                .authorizations
-                .borrow_mut()
-                .insert(self.name.clone(), authorization.clone());
+            lock(&client.authorizations).insert(self.name.clone(), authorization.clone());
             request.authorization = Some(authorization);
             reply = client.exchange(&request, new_body)?;
         }
@@ -341,7 +336,7 @@ impl Repository<'_> {
                     ) =>
             {
                 let has_login = self.token.is_some()
-                    || matches!(self.client.logins.borrow().get(&self.name), Some(Some(_)));
+                    || matches!(lock(&self.client.logins).get(&self.name), Some(Some(_)));
                 let url = redacted(&reply.url);
                 let detail = explanation(reply.status, body);
                 Err(Error::Unauthorized {

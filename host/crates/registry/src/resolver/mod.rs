@@ -38,6 +38,9 @@ use crate::{
     SignatureSettings, oci,
 };
 
+/// How many providers are downloaded and hashed at once. After a failure, no further ones start.
+const CONCURRENT_PROVIDERS: usize = 8;
+
 /// The options of `pravo init`.
 #[derive(Clone, Debug, Default)]
 pub struct ResolveOptions {
@@ -81,7 +84,7 @@ pub(crate) struct ResolveContext {
     pub inventory: Inventory,
     pub options: ResolveOptions,
     pub lock: LockFile,
-    pub catalog: Box<dyn Catalog + Send>,
+    pub catalog: Box<dyn Catalog + Send + Sync>,
     pub oci: oci::Client,
 }
 
@@ -163,33 +166,9 @@ impl Resolver {
     ///
     /// # Errors
     /// If a provider cannot be found or verified, or does not match the lock file.
-    pub fn resolve(self, progress: &dyn Fn(&str)) -> Result<Resolution, Error> {
+    pub fn resolve(self, progress: &(dyn Fn(&str) + Sync)) -> Result<Resolution, Error> {
         let context = &self.context;
-        let mut providers = Vec::new();
-        // Read on first use, so that a root without binaries does not depend on Terraform's
-        // configuration.
-        let mut terraform = None;
-        for (kind, wanted) in &self.wanted {
-            providers.push(match kind {
-                Kind::Component => {
-                    resolve_one(context, wanted, &ComponentInstaller::new(context, wanted))?
-                }
-                Kind::Binary => {
-                    let terraform = match &mut terraform {
-                        Some(terraform) => terraform,
-                        unread => unread.insert(TerraformSetup::read(
-                            &context.inventory,
-                            context.options.default_registry.as_deref(),
-                        )?),
-                    };
-                    resolve_one(
-                        context,
-                        wanted,
-                        &BinaryInstaller::new(context, wanted, terraform, progress)?,
-                    )?
-                }
-            });
-        }
+        let mut providers = self.resolve_all(progress)?;
 
         let mut noted = context.lock.terraform_versions().clone();
         let mut lagging = Vec::new();
@@ -229,6 +208,60 @@ impl Resolver {
             previous: self.context.lock.with_terraform_versions(noted),
         })
     }
+}
+
+impl Resolver {
+    /// Finds and verifies the providers, several at a time. The results are in the order of
+    /// `wanted`, and the error is that of the first provider that has one.
+    fn resolve_all(
+        &self,
+        progress: &(dyn Fn(&str) + Sync),
+    ) -> Result<Vec<ResolvedProvider>, Error> {
+        let context = &self.context;
+        // A root without binaries must not depend on Terraform's configuration.
+        let has_binaries = self
+            .wanted
+            .iter()
+            .any(|(kind, _)| matches!(kind, Kind::Binary));
+        let registry = context.options.default_registry.as_deref();
+        let terraform = if has_binaries {
+            Some(TerraformSetup::read(&context.inventory, registry)?)
+        } else {
+            None
+        };
+
+        let resolve = |(kind, wanted): &(Kind, ParsedRequirement)| match (kind, &terraform) {
+            (Kind::Binary, Some(terraform)) => {
+                let installer = BinaryInstaller::new(context, wanted, terraform, progress)?;
+                resolve_one(context, wanted, &installer)
+            }
+            _ => resolve_one(context, wanted, &ComponentInstaller::new(context, wanted)),
+        };
+
+        let mut providers = Vec::new();
+        for group in self.wanted.chunks(CONCURRENT_PROVIDERS) {
+            for result in on_own_threads(group, resolve) {
+                providers.push(result?);
+            }
+        }
+        Ok(providers)
+    }
+}
+
+/// Maps each item on a thread of its own, or on this one if no thread can be started.
+fn on_own_threads<I: Sync, T: Send>(items: &[I], map: impl Fn(&I) -> T + Sync) -> Vec<T> {
+    let map = &map;
+    std::thread::scope(|scope| {
+        let start = |item| std::thread::Builder::new().spawn_scoped(scope, move || map(item));
+        let threads: Vec<_> = items.iter().map(start).collect();
+        let results = threads.into_iter().zip(items).map(|started| match started {
+            (Ok(thread), _) => thread
+                .join()
+                .unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
+            (Err(_), item) => map(item),
+        });
+        results.collect()
+    })
 }
 
 impl ResolveContext {

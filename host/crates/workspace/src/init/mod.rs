@@ -23,12 +23,13 @@ mod without_inputs;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use futures::{StreamExt as _, TryStreamExt as _, stream};
 use pravo_model::capability::Allow;
 use pravo_model::schema::ProviderSchema;
 pub use pravo_registry::Resolution;
 use pravo_registry::binary::{Binary, Platform};
 use pravo_registry::lock::{InstanceApproval, LockedCommands};
-use pravo_registry::{Artifact, LockFile, VerifiedComponent};
+use pravo_registry::{Artifact, LockFile, ResolvedProvider, VerifiedComponent};
 use pravo_terraform::pins::Code;
 use pravo_wasm::WasmHost;
 
@@ -41,6 +42,9 @@ use crate::providers::{
     InstanceAllows, for_validation, gateway_options, instances_of, program, source_of, wasm_host,
 };
 use crate::{Error, Loader};
+
+/// How many providers are asked for their schemas at once. A large one takes 500 MB for that.
+const CONCURRENT_SCHEMAS: usize = 3;
 
 #[derive(Clone, Debug, Default)]
 pub struct InitOptions {
@@ -157,53 +161,72 @@ impl Installation {
 
     /// Stores the modules, the providers and their schemas in the cache. Unless `is_approved`,
     /// binaries are asked for their schemas without any grant.
-    ///
-    /// `schemas` must get exactly one element for each provider, in order, because the two lists
-    /// are zipped. `None` means that no schema is stored along with the package. The schema of an
-    /// approved binary depends on its variables, and goes into `variants` under their key instead.
     async fn install(&self, loader: &Loader, is_approved: bool) -> Result<(), Error> {
         let host = wasm_host(loader)?;
-        let mut schemas = Vec::new();
-        let mut variants = Vec::new();
-        for provider in &self.approved.providers {
-            schemas.push(match &provider.artifact {
-                Artifact::Component(_) if provider.has_schema() => None,
-                Artifact::Component(component) => Some(Arc::unwrap_or_clone(
-                    component_schema(loader, &host, component).await?,
-                )),
-                // A pull request could have committed a schema, so each command asks the binary.
-                Artifact::Binary(_) if !loader.trust().is_reviewed() => None,
-                Artifact::Binary(binary) if !is_approved => match binary.schema_variant(None) {
-                    Some(_) => None,
-                    None => Some(unapproved_schema(loader, &host, binary).await?),
-                },
-                Artifact::Binary(binary) => {
-                    let instances = self
-                        .instances
-                        .get(&provider.package().to_string())
-                        .map_or(&[][..], Vec::as_slice);
-                    let request =
-                        SchemaRequest::of_binary(&binary.locked, instances, loader.environment());
-                    if binary.schema_variant(request.key()).is_none() {
-                        let schema = binary_schema(loader, &host, binary, &request.allow).await?;
-                        if request.may_cache(&schema) {
-                            variants.push((binary, request.key(), schema));
-                        }
-                    }
-                    None
-                }
-            });
+        let providers = &self.approved.providers;
+        let mut requests = Vec::new();
+        for provider in providers {
+            requests.push(self.missing_schema(loader, &host, provider, is_approved));
         }
+        let schemas: Vec<_> = stream::iter(requests)
+            .buffered(CONCURRENT_SCHEMAS)
+            .try_collect()
+            .await?;
 
         // Write only now that every provider which had to be started has answered.
         self.modules.of_cue.store()?;
-        for (binary, key, schema) in variants {
-            binary.store_schema(key, schema)?;
-        }
-        for (provider, schema) in self.approved.providers.iter().zip(schemas) {
-            provider.store(schema)?;
+        for (provider, schema) in providers.iter().zip(schemas) {
+            match schema {
+                NewSchema::None => provider.store(None)?,
+                NewSchema::OfPackage(schema) => provider.store(Some(schema))?,
+                NewSchema::ForVariables(binary, key, schema) => {
+                    binary.store_schema(key, schema)?;
+                    provider.store(None)?;
+                }
+            }
         }
         Ok(())
+    }
+
+    /// Asks a provider for its schema, unless the cache has that or must not be used.
+    async fn missing_schema<'p>(
+        &self,
+        loader: &Loader,
+        host: &WasmHost,
+        provider: &'p ResolvedProvider,
+        is_approved: bool,
+    ) -> Result<NewSchema<'p>, Error> {
+        let binary = match &provider.artifact {
+            Artifact::Component(_) if provider.has_schema() => return Ok(NewSchema::None),
+            Artifact::Component(component) => {
+                let schema = component_schema(loader, host, component).await?;
+                return Ok(NewSchema::OfPackage(Arc::unwrap_or_clone(schema)));
+            }
+            Artifact::Binary(binary) => binary,
+        };
+
+        // A pull request could have committed a schema, so each command asks the binary.
+        if !loader.trust().is_reviewed() {
+            return Ok(NewSchema::None);
+        }
+        if !is_approved {
+            return Ok(match binary.schema_variant(None) {
+                Some(_) => NewSchema::None,
+                None => NewSchema::OfPackage(unapproved_schema(loader, host, binary).await?),
+            });
+        }
+
+        let instances = self.instances_of(provider.package());
+        let request = SchemaRequest::of_binary(&binary.locked, instances, loader.environment());
+        if binary.schema_variant(request.key()).is_some() {
+            return Ok(NewSchema::None);
+        }
+        let schema = binary_schema(loader, host, binary, &request.allow).await?;
+        Ok(if request.may_cache(&schema) {
+            NewSchema::ForVariables(binary, request.key(), schema)
+        } else {
+            NewSchema::None
+        })
     }
 
     /// Writes the lock file with everything approved, unless it is up to date. Returns whether it
@@ -219,6 +242,19 @@ impl Installation {
         }
         Ok(is_outdated)
     }
+}
+
+/// A schema that is to be added to the cache.
+enum NewSchema<'p> {
+    None,
+    /// It is stored along with the package.
+    OfPackage(ProviderSchema),
+    /// The schema of an approved binary depends on its variables, and is stored under their hash.
+    ForVariables(
+        &'p Binary,
+        Option<pravo_registry::ContentHash>,
+        ProviderSchema,
+    ),
 }
 
 /// Starts a component, and returns the schema that it has without any variables.
