@@ -17,6 +17,7 @@ Tools:
 Columns:
   floor    the requests to the API that the job needs
   api      the requests to the API
+  thr.     those of them that were throttled, with --rate
   state    the requests to the state
   commits  the entries that were written to the log of pravo's state
   trips    the longest series of state requests that did not overlap
@@ -217,7 +218,7 @@ def group_by_job(rows: list[Row]) -> list[list[Row]]:
 def print_table(rows: list[Row], objects: int, delay_ms: float) -> None:
     print(f"{objects} objects, {delay_ms:g} ms for each request")
     print(
-        f"{'':29}{'floor':>6} {'':24}{'api':>6}{'state':>6}{'commits':>8}{'trips':>6}"
+        f"{'':29}{'floor':>6} {'':24}{'api':>6}{'thr.':>6}{'state':>6}{'commits':>8}{'trips':>6}"
         f"{'kB':>7}{'cpu s':>7}{'own':>6}{'MB':>6}{'s':>7}"
     )
     for group in group_by_job(rows):
@@ -229,7 +230,8 @@ def print_table(rows: list[Row], objects: int, delay_ms: float) -> None:
 
 def format_figures(figures: Figures) -> str:
     return (
-        f"{len(figures.api):6}{len(figures.state):6}{figures.commits:8}{figures.trips:6}"
+        f"{len(figures.api):6}{figures.throttled:6}"
+        f"{len(figures.state):6}{figures.commits:8}{figures.trips:6}"
         f"{figures.kilobytes:7.0f}{figures.cpu_s:7.1f}{figures.own_cpu_s:6.1f}"
         f"{figures.megabytes:6.0f}{figures.seconds:7.1f}"
     )
@@ -253,6 +255,7 @@ def row_as_json(row: Row) -> dict[str, object]:
         "floor": row.job.floor,
         "tool": row.tool.kind,
         "api": len(figures.api),
+        "throttled": figures.throttled,
         "state": len(figures.state),
         "commits": figures.commits,
         "trips": figures.trips,

@@ -38,6 +38,7 @@ class Request:
     """The bytes in the bodies of the request and its response."""
     began: float
     ended: float
+    is_throttled: bool
 
     @property
     def is_for_state(self) -> bool:
@@ -399,6 +400,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             size=len(body) + len(content),
             began=began,
             ended=time.monotonic(),
+            is_throttled=b"ThrottlingException" in response.body,
         )
         self.server.log.append(request)
         self.wfile.write(content)

@@ -273,6 +273,10 @@ class Figures:
         return sum(request.is_commit for request in self.state)
 
     @property
+    def throttled(self) -> int:
+        return sum(request.is_throttled for request in self.api)
+
+    @property
     def trips(self) -> int:
         """The longest series of state requests in which each began after the last had ended."""
         count, last_ended = 0, 0.0
