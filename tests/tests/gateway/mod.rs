@@ -7,6 +7,8 @@ mod aws;
 mod before_approval;
 #[cfg(target_os = "linux")]
 mod by_default;
+#[cfg(target_os = "linux")]
+mod concurrency;
 mod descriptions;
 #[cfg(target_os = "linux")]
 mod files;

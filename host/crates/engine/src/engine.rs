@@ -7,6 +7,7 @@ use pravo_model::provider::Providers;
 
 use crate::front_end::FrontEnd;
 use crate::objects::guard::CreateGuard;
+use crate::run::confirmed_accounts::ConfirmedAccounts;
 use crate::run::interrupt::Interrupt;
 use crate::run::observer::{Observer, Silent};
 use crate::run::shell::Provisioning;
@@ -22,6 +23,7 @@ pub struct Engine<'a> {
     pub(crate) interrupt: Interrupt,
     pub(crate) create_guard: Option<Arc<dyn CreateGuard>>,
     pub(crate) provisioning: Provisioning,
+    pub(crate) accounts_of_other_roots: Option<ConfirmedAccounts>,
 }
 
 impl<'a> Engine<'a> {
@@ -35,6 +37,7 @@ impl<'a> Engine<'a> {
             interrupt: Interrupt::new(),
             create_guard: None,
             provisioning: Provisioning::default(),
+            accounts_of_other_roots: None,
         }
     }
 
@@ -64,6 +67,15 @@ impl<'a> Engine<'a> {
     pub fn with_provisioning(self, provisioning: Provisioning) -> Self {
         Self {
             provisioning,
+            ..self
+        }
+    }
+
+    /// Lets `plan` rely on the accounts that the plans of other roots have confirmed, and add to them.
+    #[must_use]
+    pub fn with_confirmed_accounts(self, accounts: Option<ConfirmedAccounts>) -> Self {
+        Self {
+            accounts_of_other_roots: accounts,
             ..self
         }
     }

@@ -75,6 +75,7 @@ pub use records::commits::GitCommit;
 pub use records::later_marks::LaterMarks;
 pub use records::stored::cancel_postponed_replacement;
 pub use records::write_only::WriteOnlyUses;
+pub use run::confirmed_accounts::ConfirmedAccounts;
 pub use run::failure::{Failure, state_diagnostic};
 pub use run::interrupt::Interrupt;
 pub use run::observer::{InvocationEvent, Observer, Operation, RunEvent, Silent};

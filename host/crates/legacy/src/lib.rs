@@ -98,4 +98,4 @@ pub use profile::{
     overrides::location_overrides,
     relations::{matches as matches_type, relation_rows, relations},
 };
-pub use profile::{cannot_be_confined, runs_scripts, storage};
+pub use profile::{cannot_be_confined, has_independent_writes, runs_scripts, storage};

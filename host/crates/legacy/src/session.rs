@@ -12,6 +12,7 @@ use pravo_model::schema::ProviderSchema;
 use pravo_model::setting_origins::SettingOrigins;
 use pravo_model::{Path, Type, Value};
 use pravo_net::activity::{Recorder, Source};
+use pravo_net::gateway::Gateway;
 use tokio::sync::{OnceCell, watch};
 
 use crate::confine::path_resolver::resolve_links;
@@ -20,7 +21,7 @@ use crate::error::{Error, Result};
 use crate::gateway::type_needs::TypeUse;
 use crate::gateway::{self, DisclosureTracker, placeholder};
 use crate::inputs::{self, ConfigOwner, Inputs, NamedFiles, NamedOutputs, ReservedOutputs};
-use crate::plugin::{Plugin, while_starting};
+use crate::plugin::{Plugin, start_in_background, while_starting};
 use crate::program::ProviderProgram;
 use crate::schema::{PROVIDER_META, has_attributes};
 use crate::shared_reads::SharedReads;
@@ -91,6 +92,8 @@ pub(crate) struct Session {
     pub(crate) sensitive_settings: OnceLock<Vec<Path>>,
     pub(crate) setting_origins: OnceLock<SettingOrigins>,
     slot: tokio::sync::Mutex<ProcessSlot>,
+    /// The gateway of the latest process, for callers that cannot wait for `slot`.
+    pub(crate) gateway: Mutex<Weak<Gateway>>,
     /// The files in the approved directory that its calls have named so far.
     named_inputs: Mutex<BTreeSet<PathBuf>>,
     /// What `init` would propose for its calls so far, and the lock file does not approve.
@@ -214,6 +217,7 @@ impl Session {
             sensitive_settings: OnceLock::new(),
             setting_origins: OnceLock::new(),
             slot,
+            gateway: Mutex::default(),
             named_inputs: Mutex::default(),
             unapproved: Mutex::default(),
             named_files: NamedFiles::default(),
@@ -224,6 +228,11 @@ impl Session {
             disclosure: DisclosureTracker::default(),
             alive,
         }
+    }
+
+    /// Starts the process in the background. If that fails, the first call tries again.
+    pub(crate) fn warm_up(self: Arc<Self>) {
+        start_in_background(async move { drop(self.ensure_started().await) });
     }
 
     /// Checks the files that the provider's configuration names, and then lets the provider
@@ -676,6 +685,10 @@ impl Session {
             ProcessPolicy::new(&program, &self.allow, &self.schema.provider, &self.config)?;
         if let (Some(setup), Some(recorder)) = (&policy.gateway, &self.recorder) {
             setup.gateway.record_to(Arc::clone(recorder));
+        }
+
+        if let Some(setup) = &policy.gateway {
+            *lock(&self.gateway) = Arc::downgrade(&setup.gateway);
         }
 
         let plugin = Plugin::start(&self.program, &policy).await?;

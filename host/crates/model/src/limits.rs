@@ -122,15 +122,9 @@ impl Limit {
     }
 }
 
-/// The values of all limits.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Limits([u64; Limit::ALL.len()]);
-
-impl Default for Limits {
-    fn default() -> Self {
-        Self(Limit::ALL.map(|limit| limit.definition().default))
-    }
-}
+/// The values of all limits. One that has not been set has its default.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Limits([Option<u64>; Limit::ALL.len()]);
 
 /// An invalid value for a limit.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -149,8 +143,13 @@ pub struct LimitError {
 impl Limits {
     /// The value of a limit, in milliseconds if it is a duration.
     pub fn get(&self, limit: Limit) -> u64 {
+        self.chosen(limit)
+            .unwrap_or_else(|| limit.definition().default)
+    }
+
+    fn chosen(&self, limit: Limit) -> Option<u64> {
         // The array has one element for each limit, in declaration order.
-        self.0.get(limit as usize).copied().unwrap_or_default()
+        self.0.get(limit as usize).copied().flatten()
     }
 
     /// A value as `usize`.
@@ -168,9 +167,16 @@ impl Limits {
     #[must_use]
     pub fn with(mut self, limit: Limit, value: u64) -> Self {
         if let Some(place) = self.0.get_mut(limit as usize) {
-            *place = value.clamp(1, limit.definition().maximum);
+            *place = Some(value.clamp(1, limit.definition().maximum));
         }
         self
+    }
+
+    /// Like [`Limits::with`], unless the limit has been set already.
+    #[must_use]
+    pub fn with_default(self, limit: Limit, value: u64) -> Self {
+        let value = self.chosen(limit).unwrap_or(value);
+        self.with(limit, value)
     }
 
     /// The limits for an apply whose type requests a timeout of `seconds`. The CPU time grows by

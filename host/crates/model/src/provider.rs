@@ -21,8 +21,8 @@ use serde::{Deserialize, Serialize};
 pub use self::advice::message_from_provider;
 #[cfg(feature = "host")]
 pub use self::host::{
-    CallFacts, Called, FailureKind, ListRequest, ListedObject, MoveRequest, Progress, Provider,
-    ProviderBinding, ProviderFacts, ProviderFailure, Providers, Subject, TypeFacts,
+    CallFacts, CallKind, Called, FailureKind, ListRequest, ListedObject, MoveRequest, Progress,
+    Provider, ProviderBinding, ProviderFacts, ProviderFailure, Providers, Subject, TypeFacts,
 };
 #[cfg(feature = "host")]
 pub use self::host::{InstanceAddresses, InstanceSettings, ObservedApply, ObservedPlan, Storage};

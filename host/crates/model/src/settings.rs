@@ -22,6 +22,8 @@ pub struct RootSettings {
     pub refresh_all: bool,
     /// `$forget`: addresses whose objects are kept when they are removed from the specification.
     pub forget: Vec<(Address, Option<Span>)>,
+    /// Whether `$settings.parallelism` is set. Otherwise, the number of concurrent calls adapts.
+    pub has_fixed_parallelism: bool,
     /// Whether there is a `$publish`.
     pub publishes: bool,
     /// The stage of `$settings.stages` that the settings were evaluated for.
@@ -247,6 +249,8 @@ pub struct Connection {
     pub is_untrusted: bool,
     /// Instances that differ only in these attributes are in the same account.
     pub within_account: &'static [&'static str],
+    /// Whether the same settings are known to give the same login in any other root.
+    pub has_login_of_any_root: bool,
     /// Phrases, in lower case, with which it refuses to work in the account of its login.
     pub rejections: &'static [&'static str],
     /// `None` if the provider has no such setting. Otherwise the tags may still be empty.

@@ -25,7 +25,7 @@ const MAX_TOTAL_BYTES: usize = 1 << 30;
 
 /// The `base64gzip` archives that have been found in a state, by the digest of their uncompressed
 /// text.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Archives {
     by_text: HashMap<Hash, BTreeSet<String>>,
     /// The digests of all archives.

@@ -77,7 +77,7 @@ impl Remembered {
 #[derive(Debug, Default)]
 pub struct Memory(Mutex<MemoryContents>);
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct MemoryContents {
     stored: Remembered,
     /// Whether a state has been recalled. It stays false in an evaluation without a state.
@@ -118,6 +118,15 @@ fn digest(result: &str) -> String {
 impl Memory {
     fn contents(&self) -> MutexGuard<'_, MemoryContents> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Runs an evaluation that must not count, and then forgets whatever it has added. No other
+    /// evaluation may run meanwhile.
+    pub fn without_notes<T>(&self, evaluate: impl FnOnce() -> T) -> T {
+        let before = self.contents().clone();
+        let result = evaluate();
+        *self.contents() = before;
+        result
     }
 
     /// Loads what the state has stored.

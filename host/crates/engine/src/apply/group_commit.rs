@@ -7,8 +7,8 @@
 //! A step does not wait for its result to be durable before its dependents are prepared. Their
 //! intents follow that result in the same commit, so a chain of steps takes one commit for each.
 //!
-//! The number of concurrent calls never exceeds the parallelism. A turn begins once its intent is
-//! durable, and ends with its call. An intent whose call never begins is withdrawn.
+//! A call begins only while fewer are running than the parallelism, or than its step's own limit if
+//! that is higher. A turn begins once its intent is durable, and ends with its call. An intent whose call never begins is withdrawn.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -118,11 +118,16 @@ enum TimerState {
     Elapsed,
 }
 
+/// Says how many calls may be running at the moment when a step's call begins.
+pub(super) type CallLimit = Box<dyn Fn() -> usize + Send>;
+
 /// An intent or a result of a step that waits for its commit.
 struct PendingWrite {
     changes: Vec<Change>,
     /// The changes that withdraw the intent.
     undo: Vec<Change>,
+    /// `None` if the usual parallelism applies to the call, and for a result.
+    limit: Option<CallLimit>,
     reply: oneshot::Sender<Result<Option<Turn>, StateError>>,
 }
 
@@ -175,12 +180,14 @@ impl TurnQueue {
         intent: Vec<Change>,
         undo: Vec<Change>,
         holds: Vec<Arc<CommitHold>>,
+        limit: Option<CallLimit>,
     ) -> Result<Option<Turn>, StateError> {
         let (reply, answer) = oneshot::channel();
         self.update_state(|inner| {
             inner.waiting.push_back(PendingWrite {
                 changes: intent,
                 undo,
+                limit,
                 reply,
             })
         });
@@ -216,6 +223,7 @@ impl TurnQueue {
         batch.results.push(PendingWrite {
             changes: result,
             undo: Vec::new(),
+            limit: None,
             reply,
         });
         batch.announcements.extend(announcement);
@@ -272,12 +280,21 @@ impl TurnQueue {
         if inner.is_stalled {
             return Vec::new();
         }
-        let count = inner
+        let mut granted = Vec::new();
+        while let Some(step) = inner
             .written
-            .len()
-            .min(self.parallelism.saturating_sub(inner.calling));
-        inner.calling += count;
-        inner.written.drain(..count).collect()
+            .pop_front_if(|step| inner.calling < self.limit_of(step))
+        {
+            inner.calling += 1;
+            granted.push(step);
+        }
+        granted
+    }
+
+    fn limit_of(&self, step: &PendingWrite) -> usize {
+        step.limit
+            .as_ref()
+            .map_or(self.parallelism, |limit| limit())
     }
 
     /// Admits more intents and starts a commit: immediately if nothing else can join it, and
@@ -290,10 +307,10 @@ impl TurnQueue {
     fn advance(self: &Arc<Self>, inner: &mut TurnState) {
         // Expect as many calls to end before the next commit as have ended since the last one.
         // Admitting twice as many lets that number grow.
-        let most = (self.parallelism + 2 * inner.ended).min(MOST_OPEN * self.parallelism);
-        while inner.open < most
-            && let Some(waiting) = inner.waiting.pop_front()
-        {
+        let most = |step: &PendingWrite| {
+            (self.limit_of(step) + 2 * inner.ended).min(MOST_OPEN * self.parallelism)
+        };
+        while let Some(waiting) = inner.waiting.pop_front_if(|step| inner.open < most(step)) {
             inner.open += 1;
             inner.batch.intents.push(waiting);
         }
@@ -413,6 +430,7 @@ impl TurnState {
             self.batch.results.push(PendingWrite {
                 changes: written.undo,
                 undo: Vec::new(),
+                limit: None,
                 reply: written.reply,
             });
         }
@@ -524,7 +542,8 @@ mod tests {
         for _ in 0..100 {
             let (turns, calling) = (Arc::clone(&turns), Arc::clone(&calling));
             steps.spawn(async move {
-                let Ok(Some(turn)) = turns.begin(Vec::new(), Vec::new(), Vec::new()).await else {
+                let Ok(Some(turn)) = turns.begin(Vec::new(), Vec::new(), Vec::new(), None).await
+                else {
                     return false;
                 };
                 {
@@ -556,6 +575,26 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
+    async fn a_higher_limit_holds_only_for_its_own_step() {
+        let turns = TurnQueue::new(Disk::new(u64::MAX), 2);
+        let begin = |limit: Option<usize>| {
+            let limit = limit.map(|limit| Box::new(move || limit) as CallLimit);
+            Box::pin(turns.begin(Vec::new(), Vec::new(), Vec::new(), limit))
+        };
+        let mut running = Vec::new();
+        for _ in 0..4 {
+            running.push(begin(Some(4)).await.unwrap());
+        }
+
+        let mut ordinary = begin(None);
+        while running.len() >= 2 {
+            assert!(tokio::time::timeout(STALL, &mut ordinary).await.is_err());
+            running.pop();
+        }
+        assert!(ordinary.await.unwrap().is_some());
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn nobody_waits_for_ever_on_a_full_disk() {
         assert_eq!(
             run(Duration::from_millis(1), 3).await,
@@ -568,7 +607,7 @@ mod tests {
         let disk = Disk::new(u64::MAX);
         let turns = TurnQueue::new(disk, 2);
         let slow = turns
-            .begin(Vec::new(), Vec::new(), Vec::new())
+            .begin(Vec::new(), Vec::new(), Vec::new(), None)
             .await
             .unwrap();
         let begun = Instant::now();
@@ -586,7 +625,7 @@ mod tests {
         let (mut receipt, hold) = turns.submit(None, Vec::new(), None, true);
         sleep(LINGER / 2).await;
         let turn = turns
-            .begin(Vec::new(), Vec::new(), Vec::from_iter(hold))
+            .begin(Vec::new(), Vec::new(), Vec::from_iter(hold), None)
             .await;
         receipt.durable().await.unwrap();
         assert_eq!(disk.commits(), 1);
@@ -602,12 +641,12 @@ mod tests {
         let disk = Disk::new(u64::MAX);
         let turns = TurnQueue::new(disk.clone(), 1);
         let first = turns
-            .begin(Vec::new(), Vec::new(), Vec::new())
+            .begin(Vec::new(), Vec::new(), Vec::new(), None)
             .await
             .unwrap();
         let second = async {
             let turn = turns
-                .begin(Vec::new(), Vec::new(), Vec::new())
+                .begin(Vec::new(), Vec::new(), Vec::new(), None)
                 .await
                 .unwrap();
             turns.end();
@@ -616,7 +655,7 @@ mod tests {
         let undo = vec![Change::RemoveInstance("$a".parse().unwrap())];
         let third = async {
             turns
-                .begin(Vec::new(), undo, Vec::new())
+                .begin(Vec::new(), undo, Vec::new(), None)
                 .await
                 .unwrap()
                 .is_some()
@@ -649,14 +688,14 @@ mod tests {
         assert!(
             tokio::time::timeout(
                 Duration::ZERO,
-                turns.begin(Vec::new(), Vec::new(), Vec::new())
+                turns.begin(Vec::new(), Vec::new(), Vec::new(), None)
             )
             .await
             .is_err()
         );
         assert!(
             turns
-                .begin(Vec::new(), Vec::new(), Vec::new())
+                .begin(Vec::new(), Vec::new(), Vec::new(), None)
                 .await
                 .unwrap()
                 .is_some()
@@ -669,7 +708,7 @@ mod tests {
         for _ in 0..3 {
             assert!(
                 turns
-                    .begin(Vec::new(), Vec::new(), Vec::new())
+                    .begin(Vec::new(), Vec::new(), Vec::new(), None)
                     .await
                     .unwrap()
                     .is_some()
@@ -678,7 +717,7 @@ mod tests {
         turns.end();
         assert!(
             turns
-                .begin(Vec::new(), Vec::new(), Vec::new())
+                .begin(Vec::new(), Vec::new(), Vec::new(), None)
                 .await
                 .unwrap()
                 .is_none()

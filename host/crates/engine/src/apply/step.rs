@@ -27,12 +27,13 @@ use pravo_diag::Diagnostic;
 use pravo_model::front_end::provisioner::Provisioner;
 use pravo_model::front_end::{Language, Remedy};
 use pravo_model::plan::Action;
+use pravo_model::provider::CallKind;
 use pravo_model::provider::InputFiles;
 use pravo_model::state::{Change, IntentAction, StateError, StateWriter};
 use pravo_model::{Address, Location};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use super::group_commit::{CommitHold, CommitReceipt, Turn, TurnQueue};
+use super::group_commit::{CallLimit, CommitHold, CommitReceipt, Turn, TurnQueue};
 use super::locations;
 use super::objects_in_use::ObjectsInUse;
 use super::operations::RunningOperations;
@@ -330,10 +331,11 @@ impl<'a> RunningStep<'a> {
 
         // After a kill, no plan could tell whether a trigger has changed.
         intent.extend(self.job.taints.iter().cloned());
+        let holds = std::mem::take(&mut self.holds);
         self.turn = self
             .context
             .turns
-            .begin(intent, undo.clone(), std::mem::take(&mut self.holds))
+            .begin(intent, undo.clone(), holds, self.call_limit())
             .await
             .map_err(|error| self.fail_unwritten(&error))?;
         if self.turn.is_none() {
@@ -351,6 +353,21 @@ impl<'a> RunningStep<'a> {
             .map_err(|error| self.fail_unwritten(&error))?;
         self.step_result.may_have_changed = true;
         Ok(true)
+    }
+
+    /// The limit that lets this step exceed the usual parallelism, if it may. A deletion never does,
+    /// so that an interrupt can stop a mistake early.
+    fn call_limit(&self) -> Option<CallLimit> {
+        let job = self.job;
+        let may_exceed = matches!(job.work, Work::Create | Work::Update)
+            && job.subject.has_independent_writes()
+            && job.provisioners.is_empty();
+        if !may_exceed {
+            return None;
+        }
+        let slot = Arc::clone(&job.slot);
+        let usual = self.context.parallelism;
+        Some(Box::new(move || slot.parallelism(CallKind::Change, usual)))
     }
 
     /// Notes that the provider has reported a failure and has not made the change. That is not

@@ -47,6 +47,14 @@ struct ReadJob {
     declared: Option<Body>,
 }
 
+impl ReadJob {
+    /// How many reads may run at once when this one starts.
+    fn concurrency(&self, parallelism: usize) -> usize {
+        self.subject
+            .concurrency(self.slot.read_parallelism(parallelism))
+    }
+}
+
 /// A read that has ended.
 struct FinishedRead {
     job: ReadJob,
@@ -213,9 +221,7 @@ async fn compare_all(
     let mut displaced = HashMap::new();
     let mut reads: JoinSet<FinishedRead> = JoinSet::new();
     loop {
-        while let Some(read) =
-            waiting.next_if(|read| reads.len() < read.subject.concurrency(parallelism))
-        {
+        while let Some(read) = waiting.next_if(|read| reads.len() < read.concurrency(parallelism)) {
             reads.spawn(run_read(
                 Arc::clone(pool),
                 Arc::clone(&request.engine.observer),

@@ -268,6 +268,14 @@ impl Provider for BatchingProvider {
         self.provider.call_facts()
     }
 
+    fn concurrency(&self, kind: CallKind) -> Option<usize> {
+        self.provider.concurrency(kind)
+    }
+
+    fn warm_up(&self, config: &Value) {
+        self.provider.warm_up(config);
+    }
+
     fn set_instances(&self, instances: InstanceAddresses) {
         self.provider.set_instances(instances);
     }

@@ -12,6 +12,7 @@
 //! | Which attributes may a read miss after an update that did not finish? | `unconfirmed` |
 //! | Is a body still what the plan knew? | `known_config` |
 //! | When do several reads or plans share one call? | `batching` |
+//! | How many reads of an apply run at once? | `concurrent_reads` |
 //! | How are provider functions called and cached? | `functions` |
 //! | When are ephemerals opened, renewed and closed? | `ephemerals` |
 //! | What do the conversations of one run share? | `services` |
@@ -19,6 +20,7 @@
 
 pub(crate) mod batching;
 pub(crate) mod calls;
+pub(crate) mod concurrent_reads;
 pub(crate) mod consent;
 pub(crate) mod drift;
 pub(crate) mod ephemerals;

@@ -9,8 +9,8 @@ use std::time::Duration;
 use pravo_diag::{Diagnostic, Message};
 use pravo_model::key_template::KeyTemplate;
 use pravo_model::provider::{
-    FailureKind, InstanceAddresses, Provider, ProviderBinding, ProviderFailure, Providers, Storage,
-    Subject,
+    CallKind, FailureKind, InstanceAddresses, Provider, ProviderBinding, ProviderFailure,
+    Providers, Storage, Subject,
 };
 use pravo_model::schema::{Block, ProviderSchema};
 use pravo_model::setting_origins::{SettingDependencies, SettingOrigins};
@@ -101,10 +101,29 @@ impl ProviderSlot {
         instances.iter().cloned().collect()
     }
 
+    /// Tells a provider which parts of the complete `config` are secret, and where they come from.
+    fn describe_config(&self, provider: &dyn Provider, config: &Value) {
+        provider.mark_sensitive(config, &self.hidden);
+        if let Some(origins) = self.origins.get() {
+            provider.set_origins(config, origins);
+        }
+    }
+
     /// The provider, if it has started and was needed for more than its account.
     pub(crate) fn in_use(&self) -> Option<Arc<RunningProvider>> {
         let running = self.running()?;
         self.is_used.load(Ordering::Relaxed).then_some(running)
+    }
+
+    /// How many reads and plans may be in progress when one for this provider starts.
+    pub(crate) fn read_parallelism(&self, usual: usize) -> usize {
+        self.parallelism(CallKind::Read, usual)
+    }
+
+    /// How many calls of a kind may be in progress when one for this provider starts.
+    pub(crate) fn parallelism(&self, kind: CallKind, usual: usize) -> usize {
+        let adapted = self.running().and_then(|one| one.concurrency(kind));
+        adapted.map_or(usual, |adapted| adapted.max(usual))
     }
 
     /// The provider, if it has started.
@@ -144,6 +163,8 @@ pub(crate) struct BodyType {
     pub(crate) overrides: Vec<LocationOverride>,
     /// The names of read-only attributes whose changes are not drift, at any depth.
     pub(crate) bookkeeping: &'static [&'static str],
+    /// Whether its creates and updates may exceed the usual parallelism.
+    pub(crate) has_independent_writes: bool,
 }
 
 impl BodyType {
@@ -158,6 +179,7 @@ impl BodyType {
             relations: Vec::new(),
             overrides: Vec::new(),
             bookkeeping: &[],
+            has_independent_writes: false,
         }
     }
 }
@@ -290,6 +312,7 @@ impl ProviderPool {
         let facts = self.providers.type_facts(package, type_name);
         let mut made = BodyType::new(block, behaviour, facts.storage);
         made.bookkeeping = facts.bookkeeping;
+        made.has_independent_writes = facts.has_independent_writes;
         if kind == Kind::Resource && facts.storage != Storage::State {
             // A component's templates are checked when it is loaded, and a profile's by a test.
             made.relations = KeyTemplate::parse_all(&facts.relations).unwrap_or_default();
@@ -586,17 +609,8 @@ impl ProviderPool {
             .providers
             .schema(&slot.binding.package)
             .map_err(|failure| failed(failure, diagnostics))?;
-        let addresses = slot.addresses();
-        let config = slot.config.as_ref();
-        let config = config.map(|config| Shape::from(&schema.provider).complete(config));
-        let instance = pravo_model::provider::InstanceSettings {
-            addresses: &addresses,
-            config: config.as_ref(),
-            hidden: &slot.hidden,
-        };
         let provider = self
-            .providers
-            .start_instance(&slot.binding, instance)
+            .new_provider(slot, &schema)
             .await
             .map_err(|failure| failed(failure, diagnostics))?;
 
@@ -631,10 +645,7 @@ impl ProviderPool {
         }
 
         let config = shape.complete(config);
-        provider.mark_sensitive(&config, &slot.hidden);
-        if let Some(origins) = slot.origins.get() {
-            provider.set_origins(&config, origins);
-        }
+        slot.describe_config(&*provider, &config);
         reporter.optional(
             CallPhase::Configure,
             provider.validate(Subject::Provider, &config).await,
@@ -669,6 +680,40 @@ impl ProviderPool {
         Ok(running(
             site.with_account(account.map_err(|Failed| reason())),
         ))
+    }
+
+    /// An unconfigured provider with the approvals of the slot's instances.
+    async fn new_provider(
+        &self,
+        slot: &ProviderSlot,
+        schema: &ProviderSchema,
+    ) -> Result<Arc<dyn Provider>, ProviderFailure> {
+        let addresses = slot.addresses();
+        let config = slot.config.as_ref();
+        let config = config.map(|config| Shape::from(&schema.provider).complete(config));
+        let instance = pravo_model::provider::InstanceSettings {
+            addresses: &addresses,
+            config: config.as_ref(),
+            hidden: &slot.hidden,
+        };
+        self.providers.start_instance(&slot.binding, instance).await
+    }
+
+    /// Has the provider of a slot start its process in the background, without configuring it.
+    /// Whatever goes wrong is reported when the provider is really needed.
+    pub(crate) async fn warm_up(&self, slot: &ProviderSlot) {
+        let (Some(config), Ok(schema)) = (&slot.config, self.providers.schema(slot.package()))
+        else {
+            return;
+        };
+        let shape = Shape::from(&schema.provider);
+        if check_config(shape, config).is_empty()
+            && let Ok(provider) = self.new_provider(slot, &schema).await
+        {
+            let config = shape.complete(config);
+            slot.describe_config(&*provider, &config);
+            provider.warm_up(&config);
+        }
     }
 
     /// Whether any provider has started.

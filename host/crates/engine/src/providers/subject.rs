@@ -344,6 +344,11 @@ impl Subject {
         }
     }
 
+    /// Whether its creates and updates may exceed the usual parallelism.
+    pub(crate) fn has_independent_writes(&self) -> bool {
+        self.body_type.has_independent_writes
+    }
+
     pub(crate) fn storage(&self) -> Storage {
         self.body_type.storage
     }

@@ -243,3 +243,58 @@ async fn reads_of_imported_and_restored_records_are_explained() {
          (1 read because a restore or an earlier apply left records unchecked)"
     );
 }
+
+/// Two roots of one command, after a plan of the first has confirmed its account.
+async fn second_root(has_login_of_any_root: bool) -> Bench {
+    let mut roots = [applied().await, applied().await];
+    let accounts = crate::ConfirmedAccounts::default();
+    for root in &mut roots {
+        root.accounts = Some(accounts.clone());
+        root.world.lock().unwrap().connection.has_login_of_any_root = has_login_of_any_root;
+    }
+    let [mut first, second] = roots;
+    assert_eq!(starts(&mut first).await, 1);
+    second
+}
+
+#[tokio::test]
+async fn an_unchanged_root_relies_on_another_only_for_the_same_login() {
+    assert_eq!(starts(&mut second_root(true).await).await, 0);
+    assert_eq!(starts(&mut second_root(false).await).await, 1);
+
+    let mut other_login = second_root(true).await;
+    let settings = other_login.script.instances.get_mut("$fake").unwrap();
+    settings.insert("token".to_owned(), "another".into());
+    assert_eq!(starts(&mut other_login).await, 1);
+}
+
+#[tokio::test]
+async fn a_root_with_a_change_asks_for_its_own_account() {
+    let mut root = second_root(true).await;
+    answer(&root, Some("222"));
+    root.script.set("c", thing().with("name", "c"));
+    let plan = root.plan().await.unwrap();
+    assert!(plan.document.held_back.contains(&address("a")));
+}
+
+#[tokio::test]
+async fn warming_up_configures_nothing_and_starts_only_what_will_be_needed() {
+    let mut bench = applied().await;
+    let unchanged = bench.plan().await.unwrap();
+    bench.script.set("c", thing().with("name", "c"));
+    let changed = bench.plan().await.unwrap();
+    bench.world.lock().unwrap().configured.clear();
+
+    for (names_account, saved, expected) in [
+        (true, None, 1),
+        (false, None, 0),
+        (true, Some(&unchanged), 0),
+        (false, Some(&changed), 1),
+    ] {
+        bench.world.lock().unwrap().connection.names_account = names_account;
+        bench.engine().warm_up(saved).await;
+        let mut world = bench.world.lock().unwrap();
+        assert_eq!(std::mem::take(&mut world.warmed_up).len(), expected);
+        assert_eq!(world.configured, []);
+    }
+}

@@ -95,6 +95,7 @@ pub(super) struct Bench {
     pub(super) interrupt: Interrupt,
     pub(super) provisioning: Provisioning,
     pub(super) policies: Vec<Arc<dyn Policy>>,
+    pub(super) accounts: Option<crate::ConfirmedAccounts>,
 }
 
 impl FrontEnd for Bench {
@@ -133,6 +134,7 @@ impl Bench {
             lines: Arc::default(),
             interrupt: Interrupt::new(),
             policies: Vec::new(),
+            accounts: None,
             provisioning: Provisioning::default(),
         }
     }
@@ -141,6 +143,7 @@ impl Bench {
         let engine = Engine::new(self, Arc::new(Fakes(self.world.clone())));
         engine
             .with_policies(&self.policies)
+            .with_confirmed_accounts(self.accounts.clone())
             .with_provisioning(self.provisioning.clone())
             .with_observer(self.lines.clone())
             .with_interrupt(self.interrupt.clone())

@@ -13,6 +13,7 @@ mod actions;
 mod also_at;
 mod behaviour;
 mod colleagues;
+mod concurrency;
 mod copies;
 mod costs;
 mod credentials;

@@ -76,6 +76,14 @@ pub(super) struct World {
     /// Whether resources are read and planned in batches.
     pub(super) bulk: bool,
     pub(super) applies_serially: bool,
+    /// How many calls the service can take at once, if that is known.
+    pub(super) concurrency: Option<usize>,
+    pub(super) has_independent_writes: bool,
+    /// The applies with [`Fault::Slow`] that are running, and the most that have been.
+    slow_applies: usize,
+    pub(super) most_slow_applies: usize,
+    /// The configurations whose processes were started ahead.
+    pub(super) warmed_up: Vec<Value>,
     /// The sizes of the batches of reads and plans.
     pub(super) lists: Vec<usize>,
     pub(super) identity: Vec<String>,
@@ -232,6 +240,16 @@ fn crashed(what: &str) -> ProviderFailure {
 }
 
 impl Fakes {
+    async fn take_a_moment(&self) {
+        {
+            let mut world = self.0.lock().unwrap();
+            world.slow_applies += 1;
+            world.most_slow_applies = world.most_slow_applies.max(world.slow_applies);
+        }
+        tokio::time::sleep(std::time::Duration::from_millis(30)).await;
+        self.0.lock().unwrap().slow_applies -= 1;
+    }
+
     async fn create_with_late_answer(
         &self,
         planned: &Value,
@@ -393,6 +411,14 @@ impl Provider for Fakes {
         facts
     }
 
+    fn concurrency(&self, _: CallKind) -> Option<usize> {
+        self.0.lock().unwrap().concurrency
+    }
+
+    fn warm_up(&self, config: &Value) {
+        self.0.lock().unwrap().warmed_up.push(config.clone());
+    }
+
     async fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure> {
         Ok(Arc::new(fake_schema(&self.0.lock().unwrap())))
     }
@@ -500,7 +526,7 @@ impl Provider for Fakes {
                 });
             }
             Some(Fault::Hang) => std::future::pending::<()>().await,
-            Some(Fault::Slow) => tokio::time::sleep(std::time::Duration::from_millis(30)).await,
+            Some(Fault::Slow) => self.take_a_moment().await,
             _ => {}
         }
         if let Some(Fault::LateAnswer(cancelled)) = fault {
@@ -683,6 +709,7 @@ impl Providers for Fakes {
         if world.looks_at_files && type_name == "look" {
             facts.storage = Storage::LocalFile;
         }
+        facts.has_independent_writes = world.has_independent_writes;
         facts
     }
 

@@ -25,13 +25,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use pravo_model::capability::{Allow, GrantPath, Grants, Host, Needs};
-use pravo_model::limits::Limits;
+use pravo_model::limits::{Limit, Limits};
 use pravo_model::provider::ProviderDiagnostic;
 use pravo_model::schema::Block;
 use pravo_model::{Path, Value};
 use pravo_net::activity::{ApprovalRisk, MissingApproval};
 use pravo_net::credential::{CredentialFiles, Login, MIN_HIDDEN};
-use pravo_net::egress::{Egress, Network, Placeholders};
+use pravo_net::egress::{Egress, MAX_ADAPTIVE_LIMIT, Network, Placeholders};
 use pravo_net::gateway::{Gateway, MetadataRelay};
 
 use self::access::{ApprovedAccess, Obstacle};
@@ -169,7 +169,7 @@ impl GatewaySetup {
             Arc::clone(&options.network),
             &program.name,
             instance.with_templates(&grants),
-            options.limits.clone(),
+            request_limits(&options.limits),
         )
         .with_login(login)
         .with_approvals_on_demand(on_demand)
@@ -520,4 +520,12 @@ fn provider_instance<'a>(
         needs_inspection: levels::needs_inspection(&program.name, allow, approved),
         sensitive: &program.sensitive_settings,
     }
+}
+
+/// The limits for a process's requests. The number of its calls already bounds how many are in
+/// flight, so the default for components would only cap the adaptive limit.
+fn request_limits(limits: &Limits) -> Limits {
+    limits
+        .clone()
+        .with_default(Limit::Requests, MAX_ADAPTIVE_LIMIT as u64)
 }

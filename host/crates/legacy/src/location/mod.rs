@@ -67,6 +67,7 @@ pub fn connection(
         names_account: (profile.account)(&settings).is_some(),
         is_untrusted: false,
         within_account: profile.within_account,
+        has_login_of_any_root: (profile.has_login_of_any_root)(&settings),
         rejections: profile.rejections,
         default_tags: (profile.default_tags)(&settings),
     }

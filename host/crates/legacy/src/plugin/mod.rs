@@ -47,9 +47,26 @@ pub(crate) const START_TIMEOUT_VARIABLE: &str = "PRAVO_PLUGIN_START_TIMEOUT";
 /// Every plugin that this process has started.
 static STARTED: Mutex<Vec<Weak<Plugin>>> = Mutex::new(Vec::new());
 
+/// The tasks that are starting a plugin for which nobody waits yet.
+static STARTING: Mutex<Vec<tokio::task::JoinHandle<()>>> = Mutex::new(Vec::new());
+
+/// Runs the start of a plugin as a task, which [`shutdown`] cancels.
+pub(crate) fn start_in_background(start: impl Future<Output = ()> + Send + 'static) {
+    let mut starting = lock(&STARTING);
+    starting.retain(|task| !task.is_finished());
+    starting.push(tokio::spawn(start));
+}
+
 /// Stops the processes of all binaries gracefully. Any that are still running when the program
 /// exits are killed.
 pub async fn shutdown() {
+    // A cancelled start kills its process and removes its directory.
+    let starting = std::mem::take(&mut *lock(&STARTING));
+    for task in starting {
+        task.abort();
+        let _ = task.await;
+    }
+
     let running: Vec<Arc<Plugin>> = lock(&STARTED)
         .drain(..)
         .filter_map(|plugin| plugin.upgrade())

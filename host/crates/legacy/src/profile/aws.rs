@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use pravo_files::Environment;
 use pravo_model::Value;
 use pravo_model::settings::{DefaultTags, SettingClasses};
-use pravo_net::aws::{CONFIG_FILE, PROFILE_VARIABLES, go_sdk};
+use pravo_net::aws::{CONFIG_FILE, CREDENTIALS_FILE, PROFILE_VARIABLES, go_sdk};
 
 use super::{DefaultGrants, GUESSED, NOTHING, Profile, TypePaths, UNKNOWN};
 use crate::gateway::services::Aws;
@@ -118,6 +118,13 @@ pub(super) const AWS: Profile = Profile {
     relations: super::relations::aws::ROWS,
     default_tags: |settings| Some(default_tags(settings)),
     bookkeeping: &["latest_restorable_time"],
+    // The provider repeats a throttled request up to 25 times. Types whose objects share a parent
+    // that takes one change at a time, such as the records of a zone, are left out.
+    independent_writes: "aws_cloudwatch_event_rule aws_cloudwatch_log_group \
+        aws_cloudwatch_metric_alarm aws_ecr_repository aws_iam_policy aws_iam_role \
+        aws_iam_role_policy aws_iam_role_policy_attachment aws_s3_object aws_secretsmanager_secret \
+        aws_secretsmanager_secret_version aws_sns_topic aws_sqs_queue aws_ssm_parameter",
+    has_login_of_any_root,
     tools: "aws boto3",
     ..UNKNOWN
 };
@@ -138,6 +145,31 @@ pub(super) const CLOUD_CONTROL: Profile = Profile {
     },
     ..UNKNOWN
 };
+
+/// Whether the login depends on nothing in the root: no relative path selects it, and no program,
+/// which would run there.
+fn has_login_of_any_root(settings: &ProviderSettings<'_>) -> bool {
+    let web_identity = settings.within("assume_role_with_web_identity");
+    let configures_files = settings.list("shared_config_files").is_some()
+        || settings.list("shared_credentials_files").is_some()
+        || web_identity.get("web_identity_token_file", &[]).is_some();
+
+    let has_relative_file = settings
+        .variable_names()
+        .filter(|name| name.starts_with("AWS_") && name.ends_with("_FILE"))
+        .filter_map(|name| settings.variable(&[name]))
+        .any(|path| !path.starts_with(['/', '~']));
+
+    let names_more_sources = |(variable, usual): (&str, &str)| {
+        let path = settings.variable(&[variable]);
+        let text = settings.read(path.as_deref().unwrap_or(usual));
+        text.contains("credential_process") || text.contains("web_identity_token_file")
+    };
+    !configures_files
+        && !has_relative_file
+        && !names_more_sources(CONFIG_FILE)
+        && !names_more_sources(CREDENTIALS_FILE)
+}
 
 /// The tags that the provider adds to all objects, from its variables and its configuration. The
 /// configured tags take precedence.

@@ -141,6 +141,12 @@ pub(crate) struct Profile {
     pub(crate) default_tags: fn(&ProviderSettings<'_>) -> Option<DefaultTags>,
     /// Read-only attributes that the service keeps changing by itself, which is not drift.
     pub(crate) bookkeeping: &'static [&'static str],
+    /// The resource types of which more than ten objects may be created or updated at once. Their
+    /// writes are quick, do not conflict with each other, and are repeated by the provider if the
+    /// service throttles them.
+    pub(crate) independent_writes: &'static str,
+    /// Whether these settings give the same login in every root.
+    pub(crate) has_login_of_any_root: fn(&ProviderSettings<'_>) -> bool,
     /// Tools and libraries that read its variables, even if the script that uses them names none.
     pub(crate) tools: &'static str,
 }
@@ -169,6 +175,8 @@ const UNKNOWN: Profile = Profile {
     relations: &[],
     default_tags: |_| None,
     bookkeeping: &[],
+    independent_writes: "",
+    has_login_of_any_root: |_| false,
     tools: "",
 };
 
@@ -276,6 +284,8 @@ pub(crate) fn of(name: &str) -> Profile {
         shared: original.shared,
         storage: original.storage,
         tools: original.tools,
+        independent_writes: original.independent_writes,
+        has_login_of_any_root: original.has_login_of_any_root,
         location: in_any_registry.location,
         location_details: in_any_registry.location_details,
         account: in_any_registry.account,
@@ -331,6 +341,11 @@ pub fn storage(source: &str) -> Storage {
 /// The read-only attributes of a provider whose changes are not drift.
 pub fn bookkeeping(provider: &str) -> &'static [&'static str] {
     of(provider).bookkeeping
+}
+
+/// Whether more than the usual number of objects of a type may be created or updated at once.
+pub fn has_independent_writes(provider: &str, type_name: &str) -> bool {
+    is_among(type_name, of(provider).independent_writes)
 }
 
 /// Whether a provider is known to work without a network.

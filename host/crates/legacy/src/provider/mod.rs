@@ -369,6 +369,17 @@ impl Provider for BinaryProvider {
         self.session().announce(config);
     }
 
+    fn concurrency(&self, kind: CallKind) -> Option<usize> {
+        let gateway = lock(&self.session().gateway).upgrade()?;
+        gateway.concurrency(kind)
+    }
+
+    fn warm_up(&self, config: &Value) {
+        self.sessions
+            .get(&self.schema, &self.allow, config)
+            .warm_up();
+    }
+
     fn call_facts(&self) -> CallFacts {
         CallFacts {
             applies_serially: false,

@@ -214,6 +214,16 @@ pub trait Provider: Send + Sync {
         CallFacts::default()
     }
 
+    /// How many calls of this kind the provider's services can take at the moment, if the host can
+    /// tell. That may raise the parallelism, but never lowers it.
+    fn concurrency(&self, _kind: CallKind) -> Option<usize> {
+        None
+    }
+
+    /// Starts the process for a configuration in the background, if the provider has processes.
+    /// Nothing is sent to it, and a failure is left to the first call.
+    fn warm_up(&self, _config: &Value) {}
+
     /// Says which instances the provider serves, for the record of its activity.
     fn set_instances(&self, _instances: InstanceAddresses) {}
 
@@ -281,6 +291,15 @@ pub trait Provider: Send + Sync {
             "the provider has no action {type_name}"
         )))
     }
+}
+
+/// Services have separate limits for these kinds of calls.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum CallKind {
+    /// A read or a plan.
+    Read,
+    /// An apply.
+    Change,
 }
 
 /// What only a started provider knows about its own calls. [`ProviderFacts`] has what is known
@@ -442,6 +461,8 @@ pub struct TypeFacts {
     /// The names of read-only attributes, at any depth, that the service keeps changing by itself.
     /// This is for providers that cannot declare them volatile.
     pub bookkeeping: &'static [&'static str],
+    /// Whether more creates and updates than usual may run at once, if the service can take them.
+    pub has_independent_writes: bool,
 }
 
 impl TypeFacts {
@@ -460,7 +481,7 @@ impl TypeFacts {
         Self {
             storage,
             relations: features.relations.clone(),
-            bookkeeping: &[],
+            ..Self::default()
         }
     }
 }

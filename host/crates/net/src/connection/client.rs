@@ -26,9 +26,11 @@ use crate::lock;
 pub(crate) const MAX_HEADERS: usize = 256;
 pub(crate) const MAX_HEADER_BYTES: u32 = 128 << 10;
 
-/// Together, these two limit the number of idle connections.
+/// Together with [`MAX_IDLE`], this limits the number of idle connections.
 pub(crate) const MAX_CLIENTS: usize = 24;
-const MAX_IDLE: usize = 16;
+
+/// With fewer, a refresh at its highest concurrency would keep opening new connections.
+const MAX_IDLE: usize = 64;
 
 /// An HTTP/2 connection is pinged after this much silence, because a dead one would block all
 /// requests to its host.

@@ -15,8 +15,10 @@
 //! 5. `event` adds the outcome to the record of the provider's activity.
 //!
 //! A TCP connection also has to pass `policy`, and is then handled by `tcp`. The gateway's requests
-//! take the same steps in `relay`, with bodies that are streamed.
+//! take the same steps in `relay`, with bodies that are streamed, and `adaptive` finds out how many
+//! of them each service can take.
 
+mod adaptive;
 mod cassette;
 mod eks;
 mod event;
@@ -54,9 +56,11 @@ pub use pravo_model::capability::Phase;
 use pravo_model::capability::{ClusterSelector, Denial, Grants, Host, SecretSource, SettingError};
 use pravo_model::limits::Limits;
 use pravo_model::opaque_arc::OpaqueArc;
+use pravo_model::provider::CallKind;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
+pub use self::adaptive::MAX_ADAPTIVE_LIMIT;
 pub use self::cassette::{
     Cassette, Exchange, RecordedRequest, Recording, RecordingSession, SaveError,
 };
@@ -99,6 +103,7 @@ pub struct Network {
     roots: Arc<SystemRoots>,
     clients: Clients,
     throttles: throttle::Throttles,
+    service_limits: adaptive::ServiceLimits,
     routes: Routes,
     clusters: Mutex<HashMap<ClusterSelector, Arc<Route>>>,
     cassette: OnceLock<Cassette>,
@@ -115,6 +120,7 @@ impl Network {
             roots: Arc::new(SystemRoots::new(environment)),
             clients: Clients::default(),
             throttles: throttle::Throttles::default(),
+            service_limits: adaptive::ServiceLimits::default(),
             routes: Mutex::default(),
             clusters: Mutex::default(),
             cassette: OnceLock::new(),
@@ -144,6 +150,12 @@ impl Network {
     /// reviewed.
     pub fn refuse_tcp(&self) {
         self.refuses_tcp.store(true, Ordering::Relaxed);
+    }
+
+    /// Sets whether the number of concurrent requests through a gateway adapts to each service. At
+    /// first, it does not.
+    pub fn set_adaptive(&self, is_adaptive: bool) {
+        self.service_limits.set_enabled(is_adaptive);
     }
 
     /// The scope that was set, or else one that includes all files.
@@ -195,6 +207,7 @@ pub struct Egress {
     placeholders: Placeholders,
     /// The names of the operator's variables that the provider sees.
     visible_variables: Vec<String>,
+    used_services: adaptive::UsedServices,
 }
 
 impl fmt::Debug for Egress {
@@ -225,6 +238,7 @@ impl Egress {
             login_routes: Routes::default(),
             is_behind_gateway: false,
             approval_rules: ApprovalRules::default(),
+            used_services: adaptive::UsedServices::default(),
         }
     }
 
@@ -337,6 +351,11 @@ impl Egress {
         let mut concealed = config.clone();
         self.placeholders.conceal_settings(config, &mut concealed);
         concealed
+    }
+
+    /// How many concurrent calls the provider's services can take at the moment, if that is known.
+    pub(crate) fn concurrency(&self, kind: CallKind) -> Option<usize> {
+        self.used_services.concurrency(kind)
     }
 
     /// Whether responses come from a recording.

@@ -110,6 +110,7 @@ impl Sender<'_> {
         client: &mut impl Duplex,
     ) -> Result<(), Error> {
         let egress = self.egress;
+        egress.used_services.note_unseen_traffic();
         let port = host.port().unwrap_or_default();
         let route = egress.route(&egress.configured(), host)?;
         let shown = policy::describe_tcp(host.name(), port);

@@ -39,6 +39,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use pravo_model::capability::{Host, Needs};
+use pravo_model::provider::CallKind;
 use tokio::io::BufReader;
 use tokio::net::TcpStream;
 use tokio::sync::Semaphore;
@@ -117,6 +118,12 @@ impl Gateway {
     /// Whether writes pass, and what has been refused.
     pub fn gate(&self) -> &Arc<Gate> {
         &self.gate
+    }
+
+    /// How many concurrent calls the services of the process can take at the moment. `None` unless
+    /// the gateway has seen all of their responses.
+    pub fn concurrency(&self, kind: CallKind) -> Option<usize> {
+        self.egress.concurrency(kind)
     }
 
     /// Records the activity of the process from now on.

@@ -18,8 +18,8 @@ package settings
 #Settings: {
 	// Default refresh age of every resource: "always", "never" or a number with a unit (ms, s, m, h, d).
 	refresh: *"always" | string
-	// The maximum number of concurrent operations.
-	parallelism: *10 | int & >=1
+	// A fixed limit on concurrent operations. Without it, there are 10, and more if a service can take them.
+	parallelism?: int & >=1
 	// The stages, each of which has its own state. A field with @tag(stage) gets the current one. Must be a literal.
 	stages?: [...string]
 	// The stage to use without --stage and PRAVO_STAGE. Must be a literal.

@@ -104,7 +104,8 @@ impl SettingsReader<'_> {
                     .and_then(|number| usize::try_from(number).ok())
                 {
                     Some(parallelism) if (1..=1_000).contains(&parallelism) => {
-                        root.engine.parallelism = parallelism
+                        root.engine.parallelism = parallelism;
+                        root.has_fixed_parallelism = true;
                     }
                     _ => self.error(
                         path,

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use pravo_engine::ConfirmedAccounts;
 use pravo_model::provider::Providers;
 use pravo_modules::Fetcher;
 use pravo_modules::terraform::Installer;
@@ -55,4 +56,6 @@ pub(crate) struct PatternMembership {
     pub(crate) publishers: Option<Arc<dyn Publishers>>,
     /// How the command has selected this root.
     pub(crate) selected_as: Option<SelectedRoot>,
+    /// The accounts that the plans of the other roots have confirmed. Only set for a review.
+    pub(crate) accounts: Option<ConfirmedAccounts>,
 }

@@ -388,6 +388,10 @@ impl BinaryPackage {
         pravo_legacy::bookkeeping(&self.name)
     }
 
+    pub(super) fn has_independent_writes(&self, type_name: &str) -> bool {
+        pravo_legacy::has_independent_writes(&self.name, type_name)
+    }
+
     pub(super) fn storage(&self) -> Storage {
         let release = self
             .installed

@@ -164,6 +164,16 @@ impl LockedProviders {
         })
     }
 
+    pub(crate) fn has_binaries(&self) -> bool {
+        let mut packages = self.packages.values();
+        packages.any(|package| matches!(package, Ok(ProviderPackage::Binary(_))))
+    }
+
+    /// Sets whether the number of concurrent calls adapts to each service.
+    pub(crate) fn set_adaptive(&self, is_adaptive: bool) {
+        self.sandbox.host.network().set_adaptive(is_adaptive);
+    }
+
     /// Prevents components from changing these files.
     pub(crate) fn protect(&self, files: impl IntoIterator<Item = Protected>) {
         self.sandbox.host.protect(files);
@@ -331,6 +341,7 @@ impl Providers for LockedProviders {
                 storage: binary.storage(),
                 relations: binary.relations(type_name),
                 bookkeeping: binary.bookkeeping(),
+                has_independent_writes: binary.has_independent_writes(type_name),
             },
             Ok(ProviderPackage::Builtin) => TypeFacts {
                 storage: Storage::State,

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, codes};
+use pravo_engine::ConfirmedAccounts;
 use pravo_engine::Plan;
 use pravo_model::plan::Summary;
 use serde::{Deserialize, Serialize};
@@ -115,6 +116,7 @@ struct PlanRequest<'a> {
     options: &'a PlanOptions,
     keeping: PlanKeeping,
     observer: &'a dyn PlanObserver,
+    accounts: ConfirmedAccounts,
 }
 
 impl Repository {
@@ -134,6 +136,7 @@ impl Repository {
             options,
             keeping,
             observer,
+            accounts: ConfirmedAccounts::default(),
         };
         let mut reviews = self.run_in_order(self.run_order(), |index, root| {
             self.plan_root(index, root, &request)
@@ -234,7 +237,8 @@ impl Repository {
         root: &RepositoryRoot,
         request: &PlanRequest<'_>,
     ) -> Result<(Workspace, CheckedPlan), Error> {
-        let loader = request.observer.connect(&root.name, self.loader_of(index)?);
+        let mut loader = request.observer.connect(&root.name, self.loader_of(index)?);
+        loader.pattern.accounts = Some(request.accounts.clone());
         let workspace = loader.open_with(self.task == RepositoryTask::Destroy)?;
 
         // The review has to show what the plan under the lock will find with its further reads.

@@ -145,6 +145,9 @@ impl UnlinkedRoot {
 
         roots.fill_in(&mut root)?;
         root.set_parallelism(loader.providers.parallelism);
+        let is_fixed =
+            root_settings.has_fixed_parallelism || loader.providers.parallelism.is_some();
+        providers.set_adaptive(!is_fixed);
         if let Some(directory) = &loader.terraform.started_in {
             root.set_starting_directory(directory);
         }

@@ -120,6 +120,20 @@ impl ProviderSet {
         self.providers.schema(package)
     }
 
+    /// Whether any provider is one of Terraform's, and so runs as a process.
+    pub(crate) fn has_binaries(&self) -> bool {
+        self.locked
+            .as_ref()
+            .is_some_and(|locked| locked.has_binaries())
+    }
+
+    /// Sets whether the number of concurrent calls adapts to each service.
+    pub(crate) fn set_adaptive(&self, is_adaptive: bool) {
+        if let Some(locked) = &self.locked {
+            locked.set_adaptive(is_adaptive);
+        }
+    }
+
     /// Prevents components from changing these files.
     pub fn protect(&self, files: impl IntoIterator<Item = Protected>) {
         if let Some(locked) = &self.locked {

@@ -8,6 +8,7 @@ mod provider_changes;
 mod shell;
 mod suggestions;
 pub(crate) mod variant;
+mod warm_up;
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -55,6 +56,8 @@ pub struct Workspace {
     pub(crate) applied_outputs: Mutex<Option<Option<StoredOutputs>>>,
     /// See [`Workspace::commit`].
     pub(crate) commit: OnceLock<Option<pravo_engine::GitCommit>>,
+    /// Set by [`Workspace::warm_up`].
+    warmed_up: OnceLock<()>,
 }
 
 impl Loader {
@@ -122,6 +125,7 @@ impl Loader {
             recalled_at: OnceLock::new(),
             applied_outputs: Mutex::default(),
             commit: OnceLock::new(),
+            warmed_up: OnceLock::new(),
         })
     }
 }
@@ -215,6 +219,7 @@ impl Workspace {
         self.quiet_engine(front_end)
             .with_observer(self.loader.services.observer.clone())
             .with_interrupt(self.loader.services.interrupt.clone())
+            .with_confirmed_accounts(self.loader.pattern.accounts.clone())
             .with_create_guard(scratch.and_then(|scratch| scratch.create_guard.clone()))
     }
 

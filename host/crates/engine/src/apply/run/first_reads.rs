@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use futures::{StreamExt, stream};
+use futures::StreamExt;
 use pravo_diag::Diagnostic;
 use pravo_model::state::{Change, Timestamp};
 use pravo_model::{Address, Location};
@@ -16,6 +16,7 @@ use crate::apply::step::StepContext;
 use crate::bodies::Body;
 use crate::diagnostics::{Failed, join_lines, some_of};
 use crate::providers::calls::{PlanInput, PlanVerdict, ProviderCalls};
+use crate::providers::concurrent_reads::read_concurrently;
 use crate::providers::pool::ProviderSlot;
 use crate::providers::subject::Subject;
 use crate::records::{CurrentObject, Head, LastRead, Record, marks_after_read};
@@ -84,14 +85,13 @@ impl Applier<'_> {
             let read = FirstRead {
                 planned_location: never_read.locations.get(&record.instance),
                 record,
-                slot,
+                slot: Arc::clone(&slot),
                 subject,
                 body,
             };
-            reads.push(read.run(&context));
+            reads.push((slot, read.run(&context)));
         }
-        let finished: Vec<FirstReadOutcome> = stream::iter(reads)
-            .buffered(context.parallelism)
+        let finished: Vec<FirstReadOutcome> = read_concurrently(reads, context.parallelism)
             .take_until(request.engine.interrupt.reached(1))
             .collect()
             .await;

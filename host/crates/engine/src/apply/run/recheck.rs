@@ -3,8 +3,9 @@
 //! This only records and reports. The next round or the next plan repairs what has changed.
 
 use std::collections::{BTreeMap, HashSet};
+use std::sync::Arc;
 
-use futures::{StreamExt, stream};
+use futures::StreamExt;
 use pravo_diag::{Diagnostic, Subcommand, message};
 use pravo_model::state::{Change, StateError, Status, Timestamp};
 use pravo_model::{Address, Value};
@@ -15,6 +16,7 @@ use crate::apply::recheck::{AlterationBaseline, RecheckReasons, merge, selection
 use crate::bodies::Body;
 use crate::diagnostics::some_of;
 use crate::providers::calls::{PlanInput, PlanVerdict, ProviderCalls};
+use crate::providers::concurrent_reads::read_concurrently;
 use crate::providers::pool::{ProviderPool, ProviderSlot};
 use crate::providers::subject::Subject;
 use crate::records::ledger::Ledger;
@@ -128,7 +130,7 @@ impl Applier<'_> {
             if let Some(altered) = &reasons.alteration {
                 altered.hide_secrets(&mut subject);
             }
-            reads.push(async move {
+            reads.push((Arc::clone(&slot), async move {
                 let reading = RecheckRead {
                     pool,
                     slot: &slot,
@@ -137,12 +139,12 @@ impl Applier<'_> {
                     reasons,
                 };
                 Some((record.address.clone(), reading.read(record).await?))
-            });
+            }));
         }
 
         let findings: Vec<_> = tokio::select! {
             biased;
-            findings = stream::iter(reads).buffered(self.context.parallelism).collect() => findings,
+            findings = read_concurrently(reads, self.context.parallelism).collect() => findings,
             () = self.request.engine.interrupt.reached(1) => Vec::new(),
         };
         Ok(findings.into_iter().flatten().collect())

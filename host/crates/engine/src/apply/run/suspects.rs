@@ -6,11 +6,12 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use futures::{StreamExt, stream};
+use futures::StreamExt;
 use pravo_diag::Diagnostic;
 use pravo_model::state::{Change, Timestamp};
 
 use super::Applier;
+use crate::providers::concurrent_reads::read_concurrently;
 use crate::records::LastRead;
 
 impl Applier<'_> {
@@ -32,20 +33,19 @@ impl Applier<'_> {
                 && record.head.is_suspect()
                 && let Some((slot, subject)) = self.provider_of(&record)
             {
-                reads.push(async move {
+                reads.push((Arc::clone(&slot), async move {
                     let unreported = &mut Vec::new();
                     let read = pool.refresh(&slot, &subject, &record, unreported).await;
                     let (recorded, current) = read.ok()?;
                     record.head.last_read = LastRead::At(Timestamp::now());
                     (!subject.has_drifted(&recorded, &current.value))
                         .then(|| Change::Head(record.address, record.head.into()))
-                });
+                }));
             }
         }
         self.overlay.reopen();
 
-        let confirmed: Vec<_> = stream::iter(reads)
-            .buffered(context.parallelism)
+        let confirmed: Vec<_> = read_concurrently(reads, context.parallelism)
             .take_until(self.request.engine.interrupt.reached(1))
             .collect()
             .await;

@@ -44,9 +44,13 @@ pub(crate) enum Job {
 impl Job {
     /// How many jobs may run at once when this one starts.
     fn concurrency(&self, parallelism: usize) -> usize {
+        let adapted = |slot: Option<&Arc<ProviderSlot>>| {
+            slot.map_or(parallelism, |slot| slot.read_parallelism(parallelism))
+        };
         match self {
-            Job::Resource(job) => job.subject.concurrency(parallelism),
-            Job::Destroy(job) => job.subject.concurrency(parallelism),
+            Job::Resource(job) => job.subject.concurrency(adapted(job.slot.as_ref())),
+            Job::Destroy(job) => job.subject.concurrency(adapted(Some(&job.slot))),
+            Job::Data(job) => adapted(job.slot.as_ref()),
             _ => parallelism,
         }
     }

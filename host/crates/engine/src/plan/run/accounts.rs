@@ -9,6 +9,9 @@
 //! | rejects its account | the plan fails | the plan fails |
 //! | may not ask | skipped | read |
 //! | cannot ask now | skipped, with a warning | read |
+//!
+//! In a command with several roots, the answer of another root serves if it names the recorded
+//! account for the same login. A provider that starts for any other reason is always asked itself.
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
@@ -30,6 +33,7 @@ use crate::providers::pool::{ProviderPool, ProviderSlot};
 use crate::records::fingerprint::FingerprintMatch;
 use crate::records::location::{LocationMismatch, UNKNOWN_ACCOUNT};
 use crate::records::{DecodedRecord as _, LoadRecords};
+use crate::run::confirmed_accounts::{AccountOfLogin, ConfirmedAccounts};
 use crate::run::failure::Failure;
 use crate::run::options::Refresh;
 
@@ -78,7 +82,10 @@ pub(super) async fn check(
     let groups = by_login(pool, questions);
     let asking: Vec<_> = groups
         .iter()
-        .map(|group| ask_for_account(pool, group))
+        .map(|group| {
+            let shared = request.engine.accounts_of_other_roots.as_ref();
+            find_account(pool, group, shared)
+        })
         .collect();
     let answers = stream::iter(asking).buffered(parallelism.max(1)).collect();
     let answers: Vec<AccountAnswer> = tokio::select! {
@@ -231,19 +238,61 @@ fn by_login(pool: &ProviderPool, questions: Vec<AccountQuestion>) -> Vec<Vec<Acc
     let mut groups = BTreeMap::<_, Vec<_>>::new();
     for question in questions {
         let provider = &question.provider;
-        let ignored = provider.connection(pool).within_account;
-        let settings = provider.instance.config.as_map().into_iter().flatten();
-        let login =
-            settings.filter(|(name, value)| !value.is_null() && !ignored.contains(&name.as_str()));
-        let login = Value::object(login.map(|(name, value)| (name.clone(), value.clone())));
         let key = (
             Arc::clone(&provider.binding),
-            login,
+            login_settings(pool, provider),
             question.recorded.clone(),
         );
         groups.entry(key).or_default().push(question);
     }
     groups.into_values().collect()
+}
+
+/// The settings of an instance that may select its account.
+fn login_settings(pool: &ProviderPool, provider: &ProviderInstance) -> Value {
+    let ignored = provider.connection(pool).within_account;
+    let settings = provider.instance.config.as_map().into_iter().flatten();
+    let login =
+        settings.filter(|(name, value)| !value.is_null() && !ignored.contains(&name.as_str()));
+    Value::object(login.map(|(name, value)| (name.clone(), value.clone())))
+}
+
+/// Finds the account of `group`, through the plans of other roots if they are `shared`.
+async fn find_account(
+    pool: &ProviderPool,
+    group: &[AccountQuestion],
+    shared: Option<&ConfirmedAccounts>,
+) -> AccountAnswer {
+    let expected = group.first().and_then(|one| shareable_answer(pool, one));
+    let Some((shared, expected)) = shared.zip(expected) else {
+        return ask_for_account(pool, group).await;
+    };
+    let is_running = group.iter().any(|one| one.slot.running().is_some());
+    if !is_running && shared.contains(&expected) {
+        return AccountAnswer::Account(Some(expected.account));
+    }
+
+    let answer = ask_for_account(pool, group).await;
+    if matches!(&answer, AccountAnswer::Account(Some(account)) if *account == expected.account) {
+        shared.insert(expected);
+    }
+    answer
+}
+
+/// The answer that would confirm the recorded account, unless the login may depend on the root.
+fn shareable_answer(pool: &ProviderPool, question: &AccountQuestion) -> Option<AccountOfLogin> {
+    let provider = &question.provider;
+    if !provider.connection(pool).has_login_of_any_root
+        || !provider.instance.config.is_wholly_known()
+    {
+        return None;
+    }
+    Some(AccountOfLogin {
+        code: pool.providers().hash(&provider.binding.package).ok()?,
+        binding: provider.instance.binding.clone(),
+        settings: login_settings(pool, provider),
+        account: question.recorded.clone(),
+    })
 }
 
 /// Asks one provider of `group` for its account, preferably one that is already running.

@@ -3,6 +3,7 @@
 //! | Question | Module |
 //! |---|---|
 //! | What does a caller ask for? | `request` |
+//! | Which providers start while the state is being read? | `warm_up` |
 //! | Why does a plan start over? | `passes` |
 //! | Which skipped objects are read after all? | `skipped` |
 //! | Are the skipped objects in the account of this login? | `accounts`, `samples` |
@@ -39,4 +40,5 @@ pub(super) mod request;
 mod samples;
 mod skipped;
 mod surveyed;
+mod warm_up;
 mod warnings;

@@ -6,6 +6,7 @@
 
 mod disclosed;
 mod download;
+mod feedback;
 mod filter;
 mod mask;
 mod record;
@@ -19,6 +20,7 @@ use http::header::{ACCEPT_ENCODING, AUTHORIZATION, HeaderValue, RANGE};
 use hyper::body::Incoming;
 use percent_encoding::percent_decode_str;
 use pravo_model::capability::{Credential, HttpRequest, Mutation};
+use pravo_model::provider::CallKind;
 use pravo_model::text::one_line;
 use tokio::sync::watch;
 use url::Url;
@@ -29,9 +31,11 @@ pub(super) use self::filter::Filter;
 pub(super) use self::mask::{GzipScanner, Masker};
 pub(crate) use self::upload::BodyBuffers;
 use self::upload::Upload;
+use super::adaptive::{ServiceKey, ServiceLimit};
 use super::event::PendingEvent;
 use super::policy::{self, CheckedRequest};
 use super::request::{self, Payload};
+use super::retry::{self, Retries};
 use super::substitute::MAX_LOGIN_BYTES;
 use super::unsafe_responses::why_insecure_redirect;
 use super::{Body, Egress, Headers, Phase, Request, Sender, Usage, write_back};
@@ -44,6 +48,9 @@ use crate::lock;
 /// How long a request counts towards the limit `requests`. A long poll or a large upload would
 /// otherwise hold up all others.
 const MAX_TURN: Duration = Duration::from_secs(1);
+
+/// If a server asks for a longer pause, the provider gets that response. It might time out otherwise.
+const MAX_RETRY_WAIT: Duration = Duration::from_secs(5);
 
 /// The number of apply calls that are running.
 #[derive(Clone)]
@@ -325,7 +332,9 @@ impl Relay<'_> {
         let is_repeatable = upload.whole().is_some();
         let upload = Mutex::new(upload);
         let credential = self.credential(request, None).await?;
-        let download = self.attempt(request, &credential, &upload).await?;
+        let download = self
+            .send_with_retries(request, &credential, &upload)
+            .await?;
         if download.head.status != 401 {
             return Ok(download);
         }
@@ -357,7 +366,52 @@ impl Relay<'_> {
         })
     }
 
-    /// Sends the request once, as soon as the host's throttle allows, and logs the outcome.
+    /// Sends the request. If a read finds a service overloaded that pravo has pushed beyond the usual
+    /// concurrency, it is sent again, because the provider may have no retries of its own.
+    async fn send_with_retries(
+        &self,
+        request: &CheckedRequest,
+        credential: &ResolvedCredential,
+        upload: &Mutex<Upload>,
+    ) -> Result<Download, Error> {
+        let service = self.service_limit(request);
+        let is_repeatable = request.is_read && lock(upload).whole().is_some();
+        let mut retries = Retries::default();
+        loop {
+            let outcome = self.attempt(request, credential, upload).await;
+            let may_be_own_fault = service.as_ref().is_some_and(|one| one.has_been_pushed());
+            if !is_repeatable || !may_be_own_fault || !feedback::is_overload(&outcome) {
+                return outcome;
+            }
+
+            let response = outcome.as_ref().ok().map(|download| &download.head);
+            let asked = response.and_then(retry::asked_wait);
+            match retries.next(asked) {
+                Some(wait) if wait <= MAX_RETRY_WAIT => tokio::time::sleep(wait).await,
+                _ => return outcome,
+            }
+        }
+    }
+
+    /// The adaptive limit of the request's service.
+    fn service_limit(&self, request: &CheckedRequest) -> Option<Arc<ServiceLimit>> {
+        let key = ServiceKey {
+            host: request.host.clone(),
+            aws_service: request.aws_scope.as_ref().map(|aws| aws.service.clone()),
+            kind: if self.sender.caller.phase == Phase::Apply {
+                CallKind::Change
+            } else {
+                CallKind::Read
+            },
+        };
+        let egress = self.sender.egress;
+        egress
+            .used_services
+            .limit_for(key, &egress.network.service_limits)
+    }
+
+    /// Sends the request once, as soon as its service and the host's throttle allow, and logs the
+    /// outcome.
     ///
     /// A turn is a place among the host's concurrent requests. It is given up when the response
     /// begins or after `MAX_TURN`, whichever comes first. That timeout does not cancel the request.
@@ -367,6 +421,11 @@ impl Relay<'_> {
         credential: &ResolvedCredential,
         upload: &Mutex<Upload>,
     ) -> Result<Download, Error> {
+        let service = self.service_limit(request);
+        let mut admission = match &service {
+            Some(service) => Some(Arc::clone(service).admit().await),
+            None => None,
+        };
         let throttle = self.sender.throttle(&request.host);
         let turn = self.sender.await_turn(&throttle, &request.route).await?;
         let start = Instant::now();
@@ -375,7 +434,10 @@ impl Relay<'_> {
         drop(turn);
         let outcome = match early {
             Ok(outcome) => outcome,
-            Err(_) => exchange.await,
+            Err(_) => {
+                admission = None;
+                exchange.await
+            }
         };
         self.sender.log(
             self.shown,
@@ -383,6 +445,14 @@ impl Relay<'_> {
             outcome.as_ref().err(),
             start.elapsed(),
         );
+
+        let Some(service) = service else {
+            return outcome;
+        };
+        let (outcome, feedback) = feedback::judge(outcome, request.aws_scope.is_some()).await;
+        service.report(feedback, start.into());
+        // Only now may another request take this one's place, under the new limit.
+        drop(admission);
         outcome
     }
 

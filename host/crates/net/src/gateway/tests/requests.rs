@@ -323,3 +323,29 @@ async fn the_provider_is_asked_to_continue() {
         server.requests()[0].ends_with("\r\n\r\nab") && !server.requests()[0].contains("expect")
     );
 }
+
+#[tokio::test]
+async fn a_throttled_read_lowers_the_concurrency_only_if_that_adapts() {
+    for (is_adaptive, expected) in [(true, Some(5)), (false, None)] {
+        let mut server = Manual::start().await;
+        let port = server.port;
+        let process = Process::granted(port, json!({"plain_http": true}));
+        process.network.set_adaptive(is_adaptive);
+        let throttle = async {
+            let response = Response::builder().status(429).body(empty()).unwrap();
+            server.next().await.1.send(response).unwrap();
+        };
+        let read = || request(port, "GET /", &[], empty());
+        tokio::join!(process.send(port, read()), throttle);
+
+        // A service counts only while it is busy.
+        let observe = async {
+            let _unanswered = server.next().await;
+            process
+                .gateway
+                .concurrency(pravo_model::provider::CallKind::Read)
+        };
+        let (_, found) = tokio::join!(process.send(port, read()), observe);
+        assert_eq!(found, expected);
+    }
+}

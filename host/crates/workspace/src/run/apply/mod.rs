@@ -101,6 +101,10 @@ impl Workspace {
     /// Like [`Workspace::lock`], for a given operation.
     pub fn lock_for(&self, operation: Operation) -> Result<LockedWorkspace<'_>, Error> {
         self.loader.allow_apply()?;
+        if !matches!(operation, Operation::Undo(_)) {
+            self.warm_up(None);
+        }
+        self.store.expect_lock();
         match operation {
             Operation::Undo(_) => self.loaded.verify_providers()?,
             // Taking the lock writes to the store, so the state is checked first. The plan checks
@@ -121,6 +125,7 @@ impl Workspace {
         plan: Plan,
         policies: &[PathBuf],
     ) -> Result<PendingApply<'_>, Error> {
+        self.warm_up(Some(&plan));
         self.take_lock(Operation::Apply)?
             .with_saved_plan(plan, policies)
     }
@@ -142,11 +147,16 @@ impl Workspace {
     fn take_lock(&self, operation: Operation) -> Result<LockedWorkspace<'_>, Error> {
         self.loader.allow_apply()?;
         refuse_state_in_git(&self.loader, &self.settings().state)?;
+        self.store.expect_lock();
         self.operator.restart_lock_timeout();
+
+        // The state is read again under the lock, so one read serves for all that comes before.
+        let reused = self.store.reuse_last_read();
         let lock = blocking(|| match operation {
             Operation::Undo(transaction) => self.store.lock(&format!("undo {transaction}")),
             _ => self.store.lock(operation.name()),
         })?;
+        drop(reused);
 
         // The outputs of other roots were read before the lock. The run that has held it may have
         // replaced or destroyed those roots since.

@@ -175,7 +175,14 @@ impl Workspace {
             &self.loaded,
             &self.protect_policies(&options.policies),
         )?;
+
+        // A plan may do without providers if it refreshes nothing, or if another root has confirmed
+        // their accounts.
+        if options.refresh != Some(Refresh::Off) && self.loader.pattern.accounts.is_none() {
+            self.warm_up(None);
+        }
         let view = self.view()?;
+        let _reused = self.store.reuse_last_read();
         let state_warnings = self
             .state_check()
             .importing(options.import.is_some())

@@ -133,6 +133,8 @@ impl Workspace {
     /// out of Git.
     pub(crate) fn encode_plan(&self, plan: &CheckedPlan) -> Result<EncodedPlan, Error> {
         self.allow_saving()?;
+        // The plan has just read the state.
+        let _reused = self.store.reuse_last_read();
         let view = self.view()?;
         let mut plan = plan
             .plan

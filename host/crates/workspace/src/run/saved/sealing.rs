@@ -105,6 +105,7 @@ fn open_with_state_of(
 ) -> Result<Vec<u8>, Error> {
     let state = loader.open_state()?;
     let store = state.store();
+    let _reused = store.reuse_last_read();
     let key = carried_state::plan_key(store)?;
     if let Some(plan) = key.and_then(|key| key.open(file.public, file.sealed)) {
         return Ok(plan);
