@@ -178,12 +178,12 @@ impl AbsenceSearch<'_> {
 
     /// Points to a member of a loop's source, or a field of one, that has a similar and new value.
     pub(super) fn point_to_similar_value(&mut self, source: Node, missing: &str) -> Run<()> {
-        let members = self.eval.graph.data_arcs(source);
-        if self.context.new_names.is_empty() || !self.spend_comparisons(members.len()) {
+        let count = self.member_count(source);
+        if self.context.new_names.is_empty() || !self.spend_comparisons(count) {
             return Ok(());
         }
 
-        for member in members {
+        for member in self.eval.graph.data_arcs(source) {
             let fields = self.eval.graph.data_arcs(self.eval.graph.deref(member));
             for node in std::iter::once(member).chain(fields) {
                 let scalar = self.eval.graph.node(self.eval.graph.deref(node)).scalar;

@@ -148,6 +148,11 @@ pub struct AbsenceSearch<'a> {
     missing_levels: Map<(Node, Vec<Label>), Rc<MissingLevel>>,
     /// The written literals of a node, with only one of the iterations of each.
     distinct_literals: Map<Node, Rc<[StructInfo]>>,
+    /// The nodes that [`Self::value_node`] has evaluated. Each deleted member of a struct asks for
+    /// that struct, and reading it takes time in proportion to its size.
+    evaluated: Set<Node>,
+    /// How many members the lists and structs have that were described.
+    member_counts: Map<Node, usize>,
     comparisons_left: usize,
     nesting: usize,
     /// Whether a search has stopped at a limit, after which no other is started.
@@ -192,6 +197,8 @@ impl<'a> AbsenceSearch<'a> {
             outlines: Map::default(),
             missing_levels: Map::default(),
             distinct_literals: Map::default(),
+            evaluated: Set::default(),
+            member_counts: Map::default(),
             comparisons_left: NAME_COMPARISONS,
             nesting: 0,
             is_exhausted: false,
@@ -224,9 +231,18 @@ impl<'a> AbsenceSearch<'a> {
 
     /// The node that has the fields of a value, once its default is taken.
     fn value_node(&mut self, node: Node) -> Run<Node> {
-        self.eval.probe_node(node)?;
+        if !self.evaluated.contains(&node) && self.eval.probe_node(node)?.result.is_some() {
+            self.evaluated.insert(node);
+        }
         let graph = &self.eval.graph;
         let node = graph.deref(node);
         Ok(graph.default_node(node).unwrap_or(node))
+    }
+
+    /// The number of elements or fields of a node.
+    fn member_count(&mut self, node: Node) -> usize {
+        let graph = &self.eval.graph;
+        let count = self.member_counts.entry(node);
+        *count.or_insert_with(|| graph.data_arcs(node).len())
     }
 }

@@ -115,9 +115,11 @@ impl AbsenceSearch<'_> {
                 return Ok(());
             }
         };
-        if let Operand::Node(node) = value {
+        if let Operand::Node(node) = value
+            && self.eval.graph.is_unnamed(node)
+        {
             let error = self.eval.graph.final_error_in(node);
-            if error != BottomId::NONE && self.eval.graph.is_unnamed(node) {
+            if error != BottomId::NONE {
                 self.describe_error(name, error);
                 return Ok(());
             }
@@ -174,18 +176,17 @@ impl AbsenceSearch<'_> {
 
     /// A short list of scalars as it would be written, if all of them may be shown.
     fn shown_elements(&mut self, value: Operand, secrecy: Secrecy) -> Run<Option<String>> {
-        let graph = &self.eval.graph;
-        let elements = match value {
-            Operand::Node(list) if graph.kinds(list) == Kinds::LIST => graph.data_arcs(list),
+        let list = match value {
+            Operand::Node(list) if self.eval.graph.kinds(list) == Kinds::LIST => list,
             _ => return Ok(None),
         };
-        let is_short = (1..=MOST_SHOWN_ELEMENTS).contains(&elements.len());
+        let is_short = (1..=MOST_SHOWN_ELEMENTS).contains(&self.member_count(list));
         if !is_short || secrecy != Secrecy::Public || self.draft.hides_values {
             return Ok(None);
         }
 
         let mut shown = Vec::new();
-        for element in elements {
+        for element in self.eval.graph.data_arcs(list) {
             let probe = self.eval.probe_node(element)?;
             let own_secrecy = secrecy_of(probe.read).max(self.secrecy_of_label(element));
             match probe.result {
@@ -199,7 +200,7 @@ impl AbsenceSearch<'_> {
     }
 
     /// A value in a few words: a scalar itself, and a list or struct by its size.
-    fn shown_value(&self, value: Operand, secrecy: Secrecy) -> String {
+    fn shown_value(&mut self, value: Operand, secrecy: Secrecy) -> String {
         let graph = &self.eval.graph;
         let node = match value {
             Operand::Scalar(scalar) => return self.shown_scalar(scalar, secrecy),
@@ -207,7 +208,7 @@ impl AbsenceSearch<'_> {
             _ => return "not concrete".to_owned(),
         };
         let is_list = graph.kinds(node) == Kinds::LIST;
-        match (is_list, graph.data_arcs(node).len()) {
+        match (is_list, self.member_count(node)) {
             (true, 0) => "an empty list".to_owned(),
             (true, 1) => "a list of 1 element".to_owned(),
             (true, count) => format!("a list of {count} elements"),

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use super::evaluator::Evaluator;
 use crate::check::{ReadSummary, Seen};
 use crate::graph::{
-    BottomId, Datum, Disjunct, ErrorCode, Flags, FrameId, Operand, Reason, Run, Scalar, Stop,
-    Target,
+    BottomId, Datum, Disjunct, ErrorCode, Flags, FrameId, NO_NODE, Operand, Reason, Run, Scalar,
+    Stop, Target,
 };
 use crate::intern::Label;
 use crate::program::{Expr, ExprId, Operands};
@@ -111,6 +111,10 @@ impl Evaluator {
     /// Records for [`crate::check`] that the running node has read the value of `node`. A concrete
     /// scalar needs no record, unless it belongs to one of several variants.
     pub(super) fn record_value(&mut self, node: Node) {
+        // A summary counts the members, which is not worth it without a reader.
+        if self.reading.node == NO_NODE {
+            return;
+        }
         if self.graph.node(node).scalar.is_none() || self.graph.has(node, Flags::FORKED) {
             self.record(node, Seen::Value(ReadSummary::of(&self.graph, node)));
         }
