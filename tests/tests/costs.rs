@@ -36,13 +36,13 @@ fn budget(job: &str, services: u64) -> Budget {
     let plan = Budget {
         surplus: 3,
         commits: 0,
-        state: 4,
+        state: 3,
     };
     // How many steps share a commit depends on timing, but none takes more than one.
     let apply = |surplus, steps: u64| Budget {
         surplus,
         commits: steps + 10,
-        state: 2 * (steps + 10) + 45,
+        state: 2 * (steps + 10) + 35,
     };
     match job {
         // A policy alters its role, which is read again so that this does not look like drift.
@@ -53,7 +53,7 @@ fn budget(job: &str, services: u64) -> Budget {
         "apply that plan" => Budget {
             surplus: 1,
             commits: 6,
-            state: 32,
+            state: 29,
         },
         // `init` reads the state too, because removed instances need approvals for their objects.
         "cold CI: init, plan" => Budget { state: 5, ..plan },

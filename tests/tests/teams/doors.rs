@@ -144,6 +144,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/state/src/header.rs", 1),
             ("crates/state/src/lock.rs", 4),
             ("crates/state/src/log/cache.rs", 3),
+            ("crates/state/src/log/listing.rs", 1),
             ("crates/state/src/log/rescue.rs", 1),
             ("crates/state/src/log/unrecorded.rs", 1),
             ("crates/state/src/open.rs", 2),

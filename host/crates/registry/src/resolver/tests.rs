@@ -229,15 +229,13 @@ fn both_kinds_are_resolved_and_loaded_through_a_new_source() {
         [BINARY]
     );
     assert_eq!(root.init(), ["1.2.0", "1.2.0"]);
-    assert_eq!(
-        root.take_calls(),
-        [
-            "list component",
-            "fetch component 1.2.0",
-            "list binary",
-            "fetch binary 1.2.0"
-        ]
-    );
+    // The two providers are resolved at the same time.
+    let (of_component, of_binary): (Vec<_>, Vec<_>) = root
+        .take_calls()
+        .into_iter()
+        .partition(|call| call.contains("component"));
+    assert_eq!(of_component, ["list component", "fetch component 1.2.0"]);
+    assert_eq!(of_binary, ["list binary", "fetch binary 1.2.0"]);
     let loaded = root.inventory().load(&root.requirements).unwrap();
     let code = |provider: crate::LoadedProvider| match provider.artifact.unwrap() {
         Artifact::Component(pinned) => pinned.component().unwrap().bytes().to_vec(),
