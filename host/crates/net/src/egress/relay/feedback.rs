@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
+use tokio::time::{Instant, timeout_at};
 
 use super::Download;
 use crate::egress::adaptive::Feedback;
@@ -46,21 +47,32 @@ pub(super) async fn judge(
     };
 
     // AWS's older protocols have the code only in the body.
-    let first = match tokio::time::timeout(BODY_WITHIN, download.body.next()).await {
-        Ok(Some(first)) => first,
-        Ok(None) => {
-            download.body = stream::empty().boxed();
-            return (Ok(download), feedback);
-        }
-        Err(_) => return (Ok(download), feedback),
-    };
-    let is_throttled = first.as_ref().is_ok_and(|start| names_throttling(start));
-    download.body = stream::iter([first]).chain(download.body).boxed();
-    if is_throttled {
+    if names_throttling(&peek(&mut download).await) {
         (Ok(download), Feedback::Throttled)
     } else {
         (Ok(download), feedback)
     }
+}
+
+/// Returns the start of a body, and leaves the body as it was. Even a short body can have several
+/// chunks, because masking holds back whatever might be the start of a secret.
+async fn peek(download: &mut Download) -> Vec<u8> {
+    let deadline = Instant::now() + BODY_WITHIN;
+    let mut rest = std::mem::replace(&mut download.body, stream::empty().boxed()).fuse();
+    let mut chunks = Vec::new();
+    let mut start = Vec::new();
+    while start.len() < CODE_WITHIN
+        && let Ok(Some(chunk)) = timeout_at(deadline, rest.next()).await
+    {
+        let has_failed = chunk.is_err();
+        start.extend(chunk.iter().flatten().take(CODE_WITHIN));
+        chunks.push(chunk);
+        if has_failed {
+            break;
+        }
+    }
+    download.body = stream::iter(chunks).chain(rest).boxed();
+    start
 }
 
 /// Whether an outcome shows, without its body, that the service has not coped with a request.
@@ -112,6 +124,26 @@ mod tests {
         }
         assert!(!names_throttling(br#"{"__type":"ParameterNotFound"}"#));
         assert!(!names_throttling(b"<Code>VpcLimitExceeded</Code>"));
+    }
+
+    #[tokio::test]
+    async fn a_code_is_found_wherever_the_body_is_split() {
+        const BODY: &[u8] = br#"{"__type":"ThrottlingException"}"#;
+        for split in 0..BODY.len() {
+            let chunks = [&BODY[..split], &BODY[split..]].map(|part| Ok(part.into()));
+            let download = Download {
+                head: Response {
+                    status: 400,
+                    headers: Vec::new(),
+                    body: Vec::new(),
+                },
+                body: stream::iter(chunks).boxed(),
+            };
+            let (passed_on, feedback) = judge(Ok(download), true).await;
+            assert_eq!(feedback, Feedback::Throttled);
+            let response = passed_on.unwrap().read(CODE_WITHIN).await.unwrap();
+            assert_eq!(response.body, BODY);
+        }
     }
 
     #[test]
