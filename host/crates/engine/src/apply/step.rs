@@ -167,6 +167,8 @@ pub(super) struct QueuedResult {
 /// What the user has to know if the record of an object cannot be written.
 pub(super) struct UnrecordedObject {
     id: Option<String>,
+    /// Whether the state knows nothing of the object. An updated one still has its earlier record.
+    is_new: bool,
     language: Language,
 }
 
@@ -177,7 +179,11 @@ impl UnrecordedObject {
             "{address}: the change was applied{}, but could not be recorded",
             id.unwrap_or_default()
         );
-        Diagnostic::error("state.lost", text).with_help(format!(
+        let error = Diagnostic::error("state.lost", text);
+        if !self.is_new {
+            return error.with_help("apply again once the state is writable");
+        }
+        error.with_help(format!(
             "unless its result was saved for recovery, import the object with {} once the state \
              is writable",
             self.language.spell(Remedy::Import)

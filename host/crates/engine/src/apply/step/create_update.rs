@@ -398,6 +398,7 @@ impl RunningStep<'_> {
         let id = subject.id(&object.value);
         let unrecorded = UnrecordedObject {
             id: id.clone(),
+            is_new: job.work == Work::Create,
             language: job.subject.language,
         };
         if is_last && !failed && self.may_queue_result() {
