@@ -1,17 +1,22 @@
 //! Lets the plans of several roots share the answer to which account a login has.
 
-use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use pravo_model::Value;
 use pravo_model::provider::ProviderBinding;
+use tokio::sync::OnceCell;
 
 /// The accounts that providers have named in the plans of one command. Clones share them.
 ///
 /// Without this, an unchanged root starts its provider only to ask for the account. All those plans
 /// must have the same environment.
 #[derive(Clone, Default)]
-pub struct ConfirmedAccounts(Arc<Mutex<BTreeSet<AccountOfLogin>>>);
+pub struct ConfirmedAccounts(Arc<Mutex<BTreeMap<AccountOfLogin, Confirmation>>>);
+
+/// Whether the first provider that was asked has named the expected account. Plans that run at the
+/// same time wait for that one answer.
+pub(crate) type Confirmation = Arc<OnceCell<bool>>;
 
 /// An account, with all that decides whether a provider logs in to it.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -25,15 +30,8 @@ pub(crate) struct AccountOfLogin {
 }
 
 impl ConfirmedAccounts {
-    pub(crate) fn insert(&self, confirmed: AccountOfLogin) {
-        self.all().insert(confirmed);
-    }
-
-    pub(crate) fn contains(&self, expected: &AccountOfLogin) -> bool {
-        self.all().contains(expected)
-    }
-
-    fn all(&self) -> MutexGuard<'_, BTreeSet<AccountOfLogin>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn confirmation_of(&self, expected: AccountOfLogin) -> Confirmation {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        Arc::clone(all.entry(expected).or_default())
     }
 }

@@ -298,3 +298,17 @@ async fn warming_up_configures_nothing_and_starts_only_what_will_be_needed() {
         assert_eq!(world.configured, []);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn roots_that_start_together_wait_for_one_answer() {
+    let mut roots = [applied().await, applied().await];
+    let accounts = crate::ConfirmedAccounts::default();
+    for root in &mut roots {
+        root.accounts = Some(accounts.clone());
+        root.world.lock().unwrap().connection.has_login_of_any_root = true;
+        root.fault("configure", Fault::Slow);
+    }
+    let [first, second] = &mut roots;
+    let (of_first, of_second) = tokio::join!(starts(first), starts(second));
+    assert_eq!(of_first + of_second, 1);
+}

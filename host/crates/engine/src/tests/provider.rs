@@ -439,6 +439,10 @@ impl Provider for Fakes {
         if self.0.lock().unwrap().faults.get("configure") == Some(&Fault::Hang) {
             std::future::pending::<()>().await;
         }
+        if self.0.lock().unwrap().faults.get("configure") == Some(&Fault::Slow) {
+            self.take_a_moment().await;
+            return Ok(Reply::of(()));
+        }
         if config.attribute("region").as_str() == Some("nowhere")
             || self.0.lock().unwrap().faults.contains_key("configure")
         {

@@ -23,6 +23,7 @@ impl Workspace {
             refuse_state_in_git(&self.loader, &self.settings().state)?;
         }
         self.loaded.verify_providers()?;
+        self.warm_up(None);
         let mut view = self.view()?;
         if accept {
             self.state_check().report(&*view)?;

@@ -267,16 +267,28 @@ async fn find_account(
     let Some((shared, expected)) = shared.zip(expected) else {
         return ask_for_account(pool, group).await;
     };
-    let is_running = group.iter().any(|one| one.slot.running().is_some());
-    if !is_running && shared.contains(&expected) {
-        return AccountAnswer::Account(Some(expected.account));
+    let recorded = expected.account.clone();
+    let confirmation = shared.confirmation_of(expected);
+    let confirms = |answer: &AccountAnswer| match answer {
+        AccountAnswer::Account(Some(account)) => *account == recorded,
+        _ => false,
+    };
+
+    if group.iter().any(|one| one.slot.running().is_some()) {
+        let answer = ask_for_account(pool, group).await;
+        // Another root may have been first.
+        let _ = confirmation.set(confirms(&answer));
+        return answer;
     }
 
-    let answer = ask_for_account(pool, group).await;
-    if matches!(&answer, AccountAnswer::Account(Some(account)) if *account == expected.account) {
-        shared.insert(expected);
+    let mut own_answer = None;
+    let ask_first = async { confirms(own_answer.insert(ask_for_account(pool, group).await)) };
+    let is_confirmed = *confirmation.get_or_init(|| ask_first).await;
+    match own_answer {
+        Some(answer) => answer,
+        None if is_confirmed => AccountAnswer::Account(Some(recorded)),
+        None => ask_for_account(pool, group).await,
     }
-    answer
 }
 
 /// The answer that would confirm the recorded account, unless the login may depend on the root.
