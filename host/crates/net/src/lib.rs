@@ -20,6 +20,7 @@
 //! | What can a provider do with a TCP connection? | `egress/tcp.rs` |
 //! | How does a Terraform provider's traffic reach the policy? | `gateway` |
 //! | How are its requests and responses streamed? | `egress/relay` |
+//! | How many requests does a service get at once? | `egress/adaptive.rs` |
 //! | When is a request delayed or retried? | `egress/throttle.rs`, `egress/retry.rs` |
 //! | How does the user learn of a wait, and end it? | `waits` |
 //! | How are responses bounded, and credentials masked in them? | `egress/response.rs` |

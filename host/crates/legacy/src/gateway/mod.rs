@@ -171,6 +171,7 @@ impl GatewaySetup {
             instance.with_templates(&grants),
             request_limits(&options.limits),
         )
+        .with_risk_of_lockout(crate::profile::of(&program.name).may_lock_out)
         .with_login(login)
         .with_approvals_on_demand(on_demand)
         .with_approval_rules(rules)

@@ -23,7 +23,7 @@
 //! |---|---|---|
 //! | The original, from a public registry | `hashicorp/aws` | everything |
 //! | The same name in another registry | `example.com/hashicorp/aws` | `location`, `account`, the four fields after that, and the next row |
-//! | The same last part | `acme/aws` | `selectors`, `setting_paths`, `relations`, `overrides`, `default_tags` and `bookkeeping`, which grant nothing |
+//! | The same last part | `acme/aws` | `selectors`, `setting_paths`, `relations`, `overrides`, `default_tags`, `bookkeeping` and `may_lock_out`, which grant nothing |
 //!
 //! `types` grants nothing either, and applies to any provider that has a type of that name.
 
@@ -145,6 +145,9 @@ pub(crate) struct Profile {
     /// writes are quick, do not conflict with each other, and are repeated by the provider if the
     /// service throttles them.
     pub(crate) independent_writes: &'static str,
+    /// Whether its service may refuse all requests of a client for minutes, once that client has
+    /// exceeded a rate limit. pravo then does not try how much the service can take.
+    pub(crate) may_lock_out: bool,
     /// Whether these settings give the same login in every root.
     pub(crate) has_login_of_any_root: fn(&ProviderSettings<'_>) -> bool,
     /// Tools and libraries that read its variables, even if the script that uses them names none.
@@ -176,6 +179,7 @@ const UNKNOWN: Profile = Profile {
     default_tags: |_| None,
     bookkeeping: &[],
     independent_writes: "",
+    may_lock_out: false,
     has_login_of_any_root: |_| false,
     tools: "",
 };
@@ -300,6 +304,7 @@ pub(crate) fn of(name: &str) -> Profile {
         overrides: of_any_publisher.overrides,
         default_tags: of_any_publisher.default_tags,
         bookkeeping: of_any_publisher.bookkeeping,
+        may_lock_out: of_any_publisher.may_lock_out,
     }
 }
 

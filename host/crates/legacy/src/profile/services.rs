@@ -14,6 +14,8 @@ use crate::pure::DependsOn::Arguments;
 pub(super) const CLOUDFLARE: Profile = Profile {
     names: &["cloudflare/cloudflare"],
     gateway: &Cloudflare,
+    // Beyond the rate limit, all calls are blocked for five minutes.
+    may_lock_out: true,
     ..UNKNOWN
 };
 
@@ -94,6 +96,8 @@ pub(super) const GITHUB: Profile = Profile {
         ..GUESSED
     },
     tools: "gh",
+    // A secondary rate limit stops all of a token's requests for a minute or more.
+    may_lock_out: true,
     ..UNKNOWN
 };
 
@@ -236,5 +240,7 @@ pub(super) const VAULT: Profile = Profile {
         ..GUESSED
     },
     tools: "vault hvac",
+    // A quota may have a `block_interval`.
+    may_lock_out: true,
     ..UNKNOWN
 };

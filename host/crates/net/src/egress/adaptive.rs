@@ -11,6 +11,7 @@
 //! | throttles | halves at once, even to one. It then grows slowly, and never beyond ten again |
 //!
 //! Other programs share a service's rate limit, which is why one throttled request ends all probing.
+//! A service that may lock a client out for that one request is never probed, and only backs off.
 //!
 //! The engine cannot tell which service a call will use. So it starts as many calls as the best of a
 //! provider's services can take, and requests to the others wait here. While any request waits, the
@@ -93,6 +94,8 @@ impl ServiceLimits {
 pub(super) struct UsedServices {
     services: Mutex<HashMap<ServiceKey, Arc<ServiceLimit>>>,
     has_unseen_traffic: AtomicBool,
+    /// Whether these services may block a client that has exceeded their rate limit.
+    pub(super) may_lock_out: bool,
 }
 
 impl UsedServices {
@@ -106,6 +109,9 @@ impl UsedServices {
             self.note_unseen_traffic();
             return None;
         };
+        if self.may_lock_out {
+            lock(&limit.controller).ceiling = INITIAL_LIMIT;
+        }
         lock(&self.services).insert(key, Arc::clone(&limit));
         Some(limit)
     }
@@ -204,6 +210,8 @@ impl Drop for Admission {
 
 struct Controller {
     limit: usize,
+    /// The limit does not grow beyond this.
+    ceiling: usize,
     in_flight: usize,
     waiting: usize,
     last_used: Instant,
@@ -229,6 +237,7 @@ impl Default for Controller {
     fn default() -> Self {
         Self {
             limit: INITIAL_LIMIT,
+            ceiling: MAX_ADAPTIVE_LIMIT,
             in_flight: 0,
             waiting: 0,
             last_used: Instant::now(),
@@ -290,7 +299,7 @@ impl Controller {
         } else {
             // A round with few requests at once is no evidence for a much higher limit.
             let supported = INITIAL_LIMIT + 2 * self.round.most_in_flight.saturating_sub(1);
-            let grown = (self.limit * 3 / 2).min(MAX_ADAPTIVE_LIMIT);
+            let grown = (self.limit * 3 / 2).min(self.ceiling);
             grown.min(supported).max(self.limit)
         };
         self.begin_round(next, now);

@@ -353,6 +353,14 @@ impl Egress {
         concealed
     }
 
+    /// Says whether the provider's services may block a client that has exceeded their rate limit.
+    /// If so, they never get more concurrent requests than usual.
+    #[must_use]
+    pub fn with_risk_of_lockout(mut self, may_lock_out: bool) -> Self {
+        self.used_services.may_lock_out = may_lock_out;
+        self
+    }
+
     /// How many concurrent calls the provider's services can take at the moment, if that is known.
     pub(crate) fn concurrency(&self, kind: CallKind) -> Option<usize> {
         self.used_services.concurrency(kind)
