@@ -116,6 +116,7 @@ impl CommandContext {
         !self.base.parameters().variables.is_empty()
             || !evaluation.tags.is_empty()
             || !evaluation.tag_files.is_empty()
+            || evaluation.stage_file.is_some()
     }
 
     pub(crate) fn open(&self, evaluation: &Evaluation) -> Result<Workspace, Failure> {

@@ -1,7 +1,9 @@
 //! The options of every command that evaluates a specification.
 
+use std::path::{Path, PathBuf};
+
 use clap::{Args, ValueHint};
-use pravo_workspace::Parameters;
+use pravo_workspace::{Parameters, STAGE_PLACEHOLDER};
 
 use crate::help::EVALUATION_OPTIONS;
 use crate::tags::TagFile;
@@ -24,6 +26,12 @@ pub(crate) struct Evaluation {
     #[arg(long = "tag-file", value_name = "FILE", value_hint = ValueHint::FilePath)]
     #[arg(help_heading = EVALUATION_OPTIONS)]
     pub(crate) tag_files: Vec<TagFile>,
+    /// Give each root the variables in this file of its own, in whose path STAGE stands for the
+    /// root's stage, as in `env/STAGE.tfvars`
+    #[arg(long, value_name = "PATH", value_parser = parse_stage_file)]
+    #[arg(env = "PRAVO_STAGE_FILE", hide_env_values = true)]
+    #[arg(help_heading = EVALUATION_OPTIONS)]
+    pub(crate) stage_file: Option<String>,
     /// Set `@tag(NAME,var=…)` fields from the system: os, arch, cwd, now, username, hostname, rand
     #[arg(short = 'T', long)]
     #[arg(help_heading = EVALUATION_OPTIONS)]
@@ -45,11 +53,22 @@ impl Evaluation {
         parameters
             .tag_files
             .extend(self.tag_files.iter().map(|file| file.0.clone()));
+        parameters.stage_file = self.stage_file.as_ref().map(PathBuf::from);
         parameters.inject_variables = self.inject_vars;
         parameters.step_limit = self.eval_steps;
         parameters.memory_limit = self.eval_memory;
         parameters
     }
+}
+
+fn parse_stage_file(text: &str) -> Result<String, String> {
+    if Path::new(text).is_relative() && text.contains(STAGE_PLACEHOLDER) {
+        return Ok(text.to_owned());
+    }
+    Err(format!(
+        "expected a path from each root with the word {STAGE_PLACEHOLDER} in it, such as \
+         env/{STAGE_PLACEHOLDER}.tfvars"
+    ))
 }
 
 /// Parses a number of bytes with an optional unit, such as `512MiB`, `2GB` or `1000`.

@@ -131,16 +131,36 @@ def write_roots(top: pathlib.Path, roots: int, objects: int, is_terragrunt: bool
             write(top / name / "terragrunt.hcl", DEPENDENCY)
 
 
+def git(top: pathlib.Path, *arguments: str) -> None:
+    identity = ["-c", "user.name=bench", "-c", "user.email=bench@example.com"]
+    subprocess.run(["git", *identity, *arguments], cwd=top, check=True, capture_output=True)
+
+
+def change_one_leaf(top: pathlib.Path) -> None:
+    """Commits the roots, and then a branch that changes one object of a root that nobody reads."""
+    write(top / ".gitignore", ".terraform\n.terragrunt-cache\n")
+    git(top, "init", "-b", "main")
+    git(top, "add", ".")
+    git(top, "commit", "-m", "Add the roots")
+    git(top, "switch", "-c", "change")
+
+    leaf = top / "app03/main.tf"
+    changed = 'count.index == 0 ? "other" : local.network.vpc_id'
+    leaf.write_text(leaf.read_text().replace("local.network.vpc_id", changed))
+    git(top, "commit", "-am", "Change a leaf")
+
+
 def plan_one_change(options: argparse.Namespace, is_terragrunt: bool) -> None:
-    """Applies the roots, replaces the subnet in the code, and measures the plan of all roots."""
+    """Applies the roots, changes the subnet or a leaf in the code, and measures the plan."""
     if is_terragrunt:
         # Like pravo, Terragrunt runs four roots at a time.
         run_all = ["terragrunt", "run", "--all", "--parallelism", "4", "--tf-path", "tofu", "--"]
         setup = [[*run_all, "apply"]]
-        plan = [*run_all, "plan", "-no-color"]
+        git_filter = ["--filter", "[main...HEAD]"] if options.leaf else []
+        plan = [*run_all[:-1], *git_filter, "--", "plan", "-no-color"]
     else:
         setup = [[options.pravo, "apply", "./...", "--auto-approve"]]
-        plan = [options.pravo, "plan", "./..."]
+        plan = [options.pravo, "plan", "./...", *(["--since", "main"] if options.leaf else [])]
 
     with (
         tempfile.TemporaryDirectory() as directory,
@@ -175,19 +195,23 @@ def plan_one_change(options: argparse.Namespace, is_terragrunt: bool) -> None:
         for command in setup:
             measure.run(command, top, environment)
 
-        network = top / "network/main.tf"
-        network.write_text(network.read_text().replace("10.0.1.0", "10.0.2.0"))
+        if options.leaf:
+            change_one_leaf(top)
+        else:
+            network = top / "network/main.tf"
+            network.write_text(network.read_text().replace("10.0.1.0", "10.0.2.0"))
         requests_before = log.read_text().count(" HTTP/1.")
         run = measure.run(plan, top, environment)
-        requests = log.read_text().count(" HTTP/1.") - requests_before
+        lines = [line for line in log.read_text().splitlines() if " HTTP/1." in line]
+        requests = lines[requests_before:]
 
     if options.show:
-        print(run.stdout)
+        print(run.stdout, *requests, sep="\n")
     replacements = run.stdout.count("must be replaced")
     name = "terragrunt" if is_terragrunt else "pravo"
     print(
         f"{name:10} {run.seconds:7.2f} s, {run.processor:7.2f} s of processor time, "
-        f"{requests:5} requests, {replacements} replacements",
+        f"{len(requests):5} requests, {replacements} replacements",
         flush=True,
     )
 
@@ -214,7 +238,10 @@ def main() -> None:
     parser.add_argument("--roots", type=int, default=30)
     parser.add_argument("--objects", type=int, default=600)
     parser.add_argument("--only", choices=["pravo", "terragrunt", "small"])
-    parser.add_argument("--show", action="store_true", help="print the plans too")
+    parser.add_argument("--show", action="store_true", help="print the plans and requests too")
+    parser.add_argument(
+        "--leaf", action="store_true", help="change a leaf on a branch, and plan only that branch"
+    )
     options = parser.parse_args()
     for tool in ("pravo", "terragrunt"):
         if options.only in (None, tool):

@@ -38,6 +38,7 @@ pages! {
         policies,
         providers,
         refactoring,
+        repository,
         roots,
         secrets,
         stages,

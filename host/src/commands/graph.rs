@@ -13,13 +13,13 @@ use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::render::document::head;
-use crate::render::groups::{NestedLine, nested};
+use crate::render::groups::{GraphNode, NestedLine, nested};
 use crate::render::text::quote;
 
 /// `pravo graph` and `pravo state graph`
 #[derive(Clone, Debug, Args)]
 #[command(
-    after_help = "Examples:\n  pravo graph\n  pravo graph --format dot | dot -Tsvg > graph.svg"
+    after_help = "Examples:\n  pravo graph\n  pravo graph --format dot | dot -Tsvg > graph.svg\n  pravo graph ./..."
 )]
 pub(crate) struct Graph {
     /// The output format
@@ -28,6 +28,9 @@ pub(crate) struct Graph {
     /// Options of the evaluation.
     #[command(flatten)]
     pub(crate) evaluation: Evaluation,
+    /// The roots whose graph to print, in place of that of one root's resources.
+    #[command(flatten)]
+    pub(crate) roots: super::repository::RootSelection,
 }
 
 /// `graph --format …`
@@ -43,13 +46,21 @@ pub(crate) enum GraphForm {
     Json,
 }
 
-/// The dependencies between addresses.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct DependencyGraph {
-    /// Every address.
-    pub(crate) nodes: BTreeSet<Address>,
-    /// In each pair, the first address depends on the second.
-    pub(crate) edges: BTreeSet<(Address, Address)>,
+/// The dependencies between addresses, or between roots.
+#[derive(Clone, Debug)]
+pub(crate) struct DependencyGraph<N = Address> {
+    pub(crate) nodes: BTreeSet<N>,
+    /// In each pair, the first node depends on the second.
+    pub(crate) edges: BTreeSet<(N, N)>,
+}
+
+impl<N> Default for DependencyGraph<N> {
+    fn default() -> Self {
+        Self {
+            nodes: BTreeSet::new(),
+            edges: BTreeSet::new(),
+        }
+    }
 }
 
 pub(super) fn run(context: &CommandContext, arguments: &Graph) -> Outcome {
@@ -75,7 +86,7 @@ pub(super) fn edges(workspace: &Workspace) -> Result<DependencyGraph, Failure> {
 }
 
 /// Formats a graph, with its lines sorted.
-pub(super) fn text(graph: &DependencyGraph, form: GraphForm) -> String {
+pub(super) fn text<N: GraphNode>(graph: &DependencyGraph<N>, form: GraphForm) -> String {
     match form {
         GraphForm::Text => edge_lines(graph),
         GraphForm::Dot => dot(graph),
@@ -84,50 +95,50 @@ pub(super) fn text(graph: &DependencyGraph, form: GraphForm) -> String {
     }
 }
 
-fn edge_lines(graph: &DependencyGraph) -> String {
+fn edge_lines<N: GraphNode>(graph: &DependencyGraph<N>) -> String {
     let mut lines: Vec<String> = graph
         .edges
         .iter()
-        .map(|(from, to)| format!("{from} -> {to}\n"))
+        .map(|(from, to)| format!("{} -> {}\n", from.label(), to.label()))
         .collect();
     lines.sort();
     lines.concat()
 }
 
 /// Formats a graph for Graphviz, with a cluster for each group.
-fn dot(graph: &DependencyGraph) -> String {
+fn dot<N: GraphNode>(graph: &DependencyGraph<N>) -> String {
     let mut out = String::from("digraph {\n  rankdir = \"LR\"\n");
     out.push_str(&nested(&graph.nodes, |line| match line {
         NestedLine::Open(group) => format!(
             "subgraph {} {{ label = {}",
-            quote(&format!("cluster_{group}")),
-            quote(group.as_str())
+            quote(&format!("cluster_{}", group.label())),
+            quote(group.label())
         ),
-        NestedLine::Node(node) => quote(node.as_str()),
+        NestedLine::Node(node) => quote(node.label()),
         NestedLine::Close => "}".to_owned(),
     }));
     for (from, to) in &graph.edges {
-        let _ = writeln!(out, "  {} -> {}", quote(from.as_str()), quote(to.as_str()));
+        let _ = writeln!(out, "  {} -> {}", quote(from.label()), quote(to.label()));
     }
     out.push_str("}\n");
     out
 }
 
 /// Formats a graph as a Mermaid flowchart. Its nodes have numbers as IDs, and addresses as labels.
-fn mermaid(graph: &DependencyGraph) -> String {
+fn mermaid<N: GraphNode>(graph: &DependencyGraph<N>) -> String {
     let mut out = String::from("flowchart LR\n");
-    let nodes: BTreeSet<&Address> = graph
+    let nodes: BTreeSet<&N> = graph
         .nodes
         .iter()
         .chain(graph.edges.iter().flat_map(|(from, to)| [from, to]))
         .collect();
-    let numbers: std::collections::BTreeMap<&Address, usize> = nodes
+    let numbers: std::collections::BTreeMap<&N, usize> = nodes
         .into_iter()
         .enumerate()
         .map(|(number, node)| (node, number))
         .collect();
 
-    let label = |address: &Address| address.as_str().replace('"', "#quot;");
+    let label = |node: &N| node.label().replace('"', "#quot;");
     let mut groups = 0;
     out.push_str(&nested(numbers.keys().copied(), |line| match line {
         NestedLine::Open(group) => {
@@ -146,7 +157,7 @@ fn mermaid(graph: &DependencyGraph) -> String {
     out
 }
 
-fn document(graph: &DependencyGraph) -> Json {
+fn document<N: GraphNode>(graph: &DependencyGraph<N>) -> Json {
     let mut document = head("graph");
     document.insert("nodes".into(), json!(graph.nodes));
     let edges: Vec<Json> = graph
@@ -180,7 +191,7 @@ mod tests {
     #[test]
     fn groups_nest_by_segment() {
         let nodes = ["a.b[0]", "a.b[1]", "a.c", "ab.\"x.y\""].map(|text| text.parse().unwrap());
-        let graph = DependencyGraph {
+        let graph: DependencyGraph = DependencyGraph {
             nodes: nodes.into(),
             ..DependencyGraph::default()
         };

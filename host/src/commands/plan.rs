@@ -48,6 +48,15 @@ pub(crate) struct Plan {
     /// Also show the providers' requests and file operations
     #[arg(long)]
     pub(crate) activity: bool,
+    /// With a pattern, plan only the roots that the changes since the merge base with this Git
+    /// reference can affect
+    #[arg(
+        long,
+        value_name = "REF",
+        requires = "patterns",
+        conflicts_with = "destroy"
+    )]
+    pub(crate) since: Option<String>,
     /// The roots to run in.
     #[command(flatten)]
     pub(crate) roots: super::repository::RootSelection,

@@ -257,6 +257,9 @@ pub(super) fn document(checked: &CheckedPlan, show_sensitive: bool) -> Json {
         if let Some(stage) = &provenance.stage {
             document["stage"] = stage.as_str().into();
         }
+        if !provenance.stage_files.is_empty() {
+            document["stage_files"] = provenance.stage_files.as_slice().into();
+        }
         if !provenance.changed_variables.is_empty() {
             document["changed_variables"] = serde_json::json!(provenance.changed_variables);
         }

@@ -13,13 +13,15 @@ use crate::render::time::utc;
 
 /// `pravo stages`
 #[derive(Clone, Debug, Args)]
-#[command(after_help = "Example:\n  pravo stages")]
+#[command(after_help = "Examples:\n  pravo stages\n  pravo stages ./...")]
 pub(crate) struct Stages {
     /// Print the stages as JSON
     #[arg(long)]
-    json: bool,
+    pub(super) json: bool,
     #[command(flatten)]
-    evaluation: Evaluation,
+    pub(super) evaluation: Evaluation,
+    #[command(flatten)]
+    pub(super) roots: super::repository::RootSelection,
 }
 
 pub(super) fn run(context: &CommandContext, arguments: &Stages) -> Outcome {
@@ -34,16 +36,27 @@ pub(super) fn run(context: &CommandContext, arguments: &Stages) -> Outcome {
             "This root has no stages. To add some, write $settings: stages: [\"dev\", \"prod\"].",
         );
     } else {
-        terminal.print(&table(&stages));
+        // A star marks the selected stage.
+        let mut rows = vec![heading(&["  Stage"])];
+        for stage in &stages {
+            let mark = if stage.is_selected { '*' } else { ' ' };
+            rows.push(row(vec![format!("{mark} {}", stage.name)], stage));
+        }
+        terminal.print(&table(&rows));
     }
     Ok(Done::Success)
 }
 
 fn stage_json(stage: &StageStatus) -> Json {
+    let mut document = state_json(stage);
+    document["name"] = stage.name.as_str().into();
+    document["selected"] = stage.is_selected.into();
+    document
+}
+
+pub(super) fn state_json(stage: &StageStatus) -> Json {
     let state = stage.state.as_ref();
     json!({
-        "name": stage.name,
-        "selected": stage.is_selected,
         "state": state.map(|state| &state.place),
         "resources": state.map(|state| state.resources),
         "last_apply": state.and_then(|state| state.last_apply.as_ref()),
@@ -51,33 +64,65 @@ fn stage_json(stage: &StageStatus) -> Json {
     })
 }
 
-/// One line for each stage, in aligned columns. A star marks the selected stage.
-fn table(stages: &[StageStatus]) -> String {
-    let mut rows = vec![["  Stage", "Resources", "Last apply", "State"].map(str::to_owned)];
-    for stage in stages {
-        let mark = if stage.is_selected { '*' } else { ' ' };
-        let name = format!("{mark} {}", stage.name);
-        rows.push(match &stage.state {
-            Some(state) => [
-                name,
-                state.resources.to_string(),
-                plain_line(&last_apply(state)),
-                plain_line(&state.place),
-            ],
-            None => [name, "?".into(), "?".into(), "cannot be read".into()],
-        });
-    }
+/// One line of the table.
+pub(super) struct StageRow {
+    /// The columns that say whose state it is.
+    names: Vec<String>,
+    resources: String,
+    last_apply: String,
+    state: String,
+}
 
-    let width = |column: usize| {
-        let lengths = rows.iter().map(|row| row[column].chars().count());
+pub(super) fn heading(names: &[&str]) -> StageRow {
+    StageRow {
+        names: names.iter().map(ToString::to_string).collect(),
+        resources: "Resources".into(),
+        last_apply: "Last apply".into(),
+        state: "State".into(),
+    }
+}
+
+pub(super) fn row(names: Vec<String>, stage: &StageStatus) -> StageRow {
+    match &stage.state {
+        Some(state) => StageRow {
+            names,
+            resources: state.resources.to_string(),
+            last_apply: plain_line(&last_apply(state)),
+            state: plain_line(&state.place),
+        },
+        None => StageRow {
+            names,
+            resources: "?".into(),
+            last_apply: "?".into(),
+            state: "cannot be read".into(),
+        },
+    }
+}
+
+/// The rows in aligned columns. All have the same number of names.
+pub(super) fn table(rows: &[StageRow]) -> String {
+    let width = |cell: &dyn Fn(&StageRow) -> &String| {
+        let lengths = rows.iter().map(|row| cell(row).chars().count());
         lengths.max().unwrap_or_default()
     };
-    let [name_width, count_width, apply_width] = [0, 1, 2].map(width);
-    rows.iter()
-        .map(|[name, count, apply, state]| {
-            format!("{name:name_width$}  {count:>count_width$}  {apply:apply_width$}  {state}\n")
-        })
-        .collect()
+    let columns = rows.first().map_or(0, |row| row.names.len());
+    let name_widths: Vec<usize> = (0..columns)
+        .map(|at| width(&|row| &row.names[at]))
+        .collect();
+    let count_width = width(&|row| &row.resources);
+    let apply_width = width(&|row| &row.last_apply);
+
+    let mut text = String::new();
+    for row in rows {
+        for (name, name_width) in row.names.iter().zip(&name_widths) {
+            text += &format!("{name:name_width$}  ");
+        }
+        text += &format!(
+            "{:>count_width$}  {:apply_width$}  {}\n",
+            row.resources, row.last_apply, row.state
+        );
+    }
+    text
 }
 
 /// When the stage was last applied and by whom, with a remark unless that was a complete apply.

@@ -7,6 +7,7 @@ mod edit;
 mod export_tfstate;
 mod history;
 pub(crate) mod import_tfstate;
+mod list;
 mod prune;
 mod store;
 
@@ -16,11 +17,11 @@ use clap::{Args, Subcommand, ValueHint};
 use pravo_model::Address;
 use pravo_model::state::StateView;
 use pravo_workspace::records::Schemas;
-use pravo_workspace::state::RootState;
 use pravo_workspace::state::history::record;
 use pravo_workspace::{CreatedState, Loader, migration};
-use serde_json::{Value as Json, json};
+use serde_json::Value as Json;
 
+pub(super) use self::list::RecordFilter;
 use super::graph::GraphForm;
 use super::graph::{DependencyGraph, text};
 use super::repository::{self, RootSelection};
@@ -46,14 +47,23 @@ pub(crate) struct State {
 #[derive(Clone, Debug, Subcommand)]
 pub(crate) enum Command {
     /// List the addresses of all records
-    #[command(after_help = "Example:\n  pravo state list")]
+    ///
+    /// With a pattern, each line has the root, the stage and the address, separated by tabs.
+    #[command(
+        after_help = "Examples:\n  pravo state list\n  pravo state list ./... --id vpc-0a1b2c"
+    )]
     List {
         /// List only these addresses and everything under them
         #[arg(value_name = "ADDR")]
         addresses: Vec<AddressArgument>,
+        /// List only the resources with this `id` or `arn`
+        #[arg(long, value_name = "ID")]
+        id: Option<String>,
         /// Print the result as JSON
         #[arg(long)]
         json: bool,
+        #[command(flatten)]
+        roots: RootSelection,
     },
     /// Show one record
     #[command(after_help = "Examples:\n  pravo state show pet\n  pravo state show pet --at 3")]
@@ -166,8 +176,8 @@ pub(crate) enum Command {
     /// In a Terraform project with a backend block, the state is created in that backend.
     ///
     /// With a pattern, only the roots without such signs get a state, and only if they need one.
-    /// With a pattern and --stage, this adds that workspace to the Terraform projects that already
-    /// have workspaces, or that have no objects yet.
+    /// With a pattern and --stage, this adds that stage to the roots that already have stages, and
+    /// to the new Terraform projects that --roots names.
     #[command(after_help = "Examples:\n  pravo state create\n  pravo state create ./...")]
     Create {
         #[command(flatten)]
@@ -315,6 +325,15 @@ pub(super) async fn run(
         Command::Create { roots } if roots.is_given() => {
             return repository::create_states(context, roots, &evaluation);
         }
+        Command::List {
+            addresses,
+            id,
+            json,
+            roots,
+        } if roots.is_given() => {
+            let filter = RecordFilter::new(addresses, id.clone());
+            return repository::list_records(context, roots, &evaluation, &filter, *json);
+        }
         Command::ImportTfstate(arguments) => arguments.refuse_pattern()?,
         _ => {}
     }
@@ -346,7 +365,12 @@ pub(super) async fn run(
     }
 
     match command {
-        Command::List { addresses, json } => list(context, state, &addresses_of(&addresses), json),
+        Command::List {
+            addresses,
+            id,
+            json,
+            ..
+        } => list::run(context, state, &RecordFilter::new(&addresses, id), json),
         Command::Show {
             address,
             at,
@@ -457,21 +481,6 @@ async fn create(context: &CommandContext, loader: &Loader) -> Outcome {
         ),
     };
     context.terminal.line(&line);
-    Ok(Done::Success)
-}
-
-fn list(context: &CommandContext, state: &RootState, wanted: &[Address], json: bool) -> Outcome {
-    let found = state.select(&*state.view()?, wanted)?;
-    if json {
-        context.terminal.json(&json!(found));
-    } else {
-        context.terminal.print(
-            &found
-                .iter()
-                .map(|address| format!("{address}\n"))
-                .collect::<String>(),
-        );
-    }
     Ok(Done::Success)
 }
 

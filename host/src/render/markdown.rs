@@ -274,6 +274,7 @@ fn state_and_tags(provenance: &Provenance) -> String {
     );
     parts.push(format!("State: {}", code_span(&provenance.state)));
     parts.extend(labelled_spans("Variables", &provenance.tags));
+    parts.extend(labelled_spans("Variables from", &provenance.stage_files));
     parts.extend(labelled_spans(
         "Changed since the last apply",
         &provenance.changed_variables,

@@ -27,6 +27,7 @@ pub(crate) mod logins;
 pub(crate) mod markdown;
 pub(crate) mod marks;
 mod markup;
+pub(crate) mod moves;
 mod outline;
 pub(crate) mod paint;
 mod parallel;

@@ -228,6 +228,7 @@ pub(crate) fn heading(provenance: &Provenance) -> Option<String> {
     if !provenance.tags.is_empty() {
         lines.push(format!("Variables: {}", provenance.tags.join(", ")));
     }
+    lines.extend(stage_files(provenance));
     lines.extend(changed_variables(provenance));
 
     if lines.len() == 1 && provenance.state == pravo_workspace::DEFAULT_STATE {
@@ -235,6 +236,12 @@ pub(crate) fn heading(provenance: &Provenance) -> Option<String> {
     }
     let lines: Vec<_> = lines.iter().map(|line| plain_line(line)).collect();
     Some(lines.join("\n"))
+}
+
+/// The line that names the root's file of variables for the stage, if it has read one.
+pub(super) fn stage_files(provenance: &Provenance) -> Option<String> {
+    let files = &provenance.stage_files;
+    (!files.is_empty()).then(|| format!("Variables from: {}", files.join(", ")))
 }
 
 /// The line about the variables that differ from those of the last apply, if any do.

@@ -12,6 +12,7 @@ use serde_json::{Value as Json, json};
 
 use super::document::head;
 use super::markdown::{COMMENT_BYTES, code_span, full_markdown};
+use super::moves;
 use super::paint::{Color, Paint};
 use super::plan::{PlanFormat, held_back_sentence, plan_line};
 use super::scope::{self, Markup};
@@ -47,6 +48,11 @@ impl TableRow {
             is_problem: true,
             ..Self::remark(name, remark)
         }
+    }
+
+    /// The row of a root whose state has outlived its code.
+    pub(crate) fn deleted(name: &str) -> Self {
+        Self::problem(name, "has no code, but may still have objects")
     }
 
     pub(crate) fn is_problem(&self) -> bool {
@@ -86,6 +92,7 @@ impl TableRow {
             RootStatus::Postponed => {
                 Self::problem(name, &format!("cannot be planned yet, waits for {others}"))
             }
+            RootStatus::Failed if root.is_deleted => Self::deleted(name),
             RootStatus::Failed => Self::failed(name, root.summary),
             RootStatus::Skipped => Self::problem(name, &skipped(&root.waits_for)),
         }
@@ -115,7 +122,10 @@ impl TableRow {
 
 /// What a root's plan does besides what its counts show.
 fn other_changes(root: &RootReview) -> String {
-    let mut remarks = Vec::new();
+    let mut remarks = moves::remarks(root);
+    if root.is_removed {
+        remarks.push("removes the root".to_owned());
+    }
     if root.summary.import > 0 {
         remarks.push(format!("{} to import", root.summary.import));
     }
@@ -233,18 +243,26 @@ pub(crate) fn table(rows: &[TableRow], paint: Paint) -> String {
     lines.join("\n") + "\n"
 }
 
+/// The table of the roots of a plan.
+pub(super) fn review_table(plan: &RepositoryPlan, paint: Paint) -> String {
+    let rows: Vec<TableRow> = plan.roots.iter().map(TableRow::of_review).collect();
+    table(&rows, paint)
+}
+
 /// The end of a plan: the table of its roots, its stage, and the total.
 pub(crate) fn plan_table(plan: &RepositoryPlan, paint: Paint) -> Message {
-    let rows: Vec<TableRow> = plan.roots.iter().map(TableRow::of_review).collect();
-    let mut text = message!("{}\n", table(&rows, paint));
-    for line in scope::lines(&plan.scope, Markup::Text) {
+    let mut text = Message::default();
+    if !plan.roots.is_empty() {
+        text = message!("{}\n", review_table(plan, paint));
+    }
+    for line in scope::lines_of_plan(plan, Markup::Text) {
         text.push(message!("{}\n", line));
     }
     message!("{}{}\n", text, plan_total(plan, paint))
 }
 
 /// The sentences that sum up a plan. They claim that nothing changes only if all roots say so.
-fn plan_total(plan: &RepositoryPlan, paint: Paint) -> String {
+pub(super) fn plan_total(plan: &RepositoryPlan, paint: Paint) -> String {
     let count = |status| {
         let roots = plan.roots.iter();
         roots.filter(|root| root.status == status).count()
@@ -252,6 +270,9 @@ fn plan_total(plan: &RepositoryPlan, paint: Paint) -> String {
     let all = counted(plan.roots.len(), "root");
     if count(RootStatus::Unchanged) == plan.roots.len() {
         let head = paint.paint(Color::Green, "No changes.");
+        if plan.roots.is_empty() {
+            return format!("{head} The branch affects none of these roots.");
+        }
         return format!("{head} The specification matches the state in {all}.");
     }
 
@@ -399,6 +420,7 @@ pub(crate) fn plan_document(plan: &RepositoryPlan, documents: Vec<Json>) -> Json
             "known_after_apply": root.known_after_apply,
             "waits_for": root.waits_for,
             "held_back_for": root.held_back_for,
+            "moves": root.moves,
             "plan": plan,
             "diagnostics": diagnostics,
         })
@@ -439,6 +461,19 @@ impl MarkdownSection {
                 heading.push_str(&format!("Known after apply of {publisher}: {outputs}\n\n"));
             }
         }
+        heading.push_str(&moves::markdown(root));
+
+        // The plan of a root that only gives or takes records would say that nothing changes.
+        let has_only_moves = !root.moves.is_empty()
+            && plan.is_empty()
+            && root.held_back == 0
+            && plan.document.warnings.is_empty()
+            && !has_provider_changes;
+        let section = |format| match (has_only_moves, root.moves.is_empty()) {
+            (true, _) => heading.clone(),
+            (false, true) => heading.clone() + &full_markdown(plan, format),
+            (false, false) => heading.clone() + "\n" + &full_markdown(plan, format),
+        };
         let summary = PlanFormat {
             summary: true,
             ..format
@@ -447,8 +482,8 @@ impl MarkdownSection {
             name: code_span(&root.name),
             is_destructive: root.summary.destroy > 0,
             has_provider_changes,
-            full: heading.clone() + &full_markdown(plan, format),
-            summary: heading + &full_markdown(plan, summary),
+            full: section(format),
+            summary: section(summary),
         })
     }
 }
@@ -456,10 +491,12 @@ impl MarkdownSection {
 /// The plan of several roots as one comment on a pull request.
 pub(crate) fn markdown(plan: &RepositoryPlan, sections: &[MarkdownSection]) -> String {
     let mut text = format!("## {}\n\n", markdown_title(plan, sections));
-    for line in scope::lines(&plan.scope, Markup::Markdown) {
+    for line in scope::lines_of_plan(plan, Markup::Markdown) {
         text.extend([line.as_str(), "\n\n"]);
     }
-    text.push_str(&markdown_table(plan));
+    if !plan.roots.is_empty() {
+        text.push_str(&markdown_table(plan));
+    }
 
     // Each root gets its summary if that fits. A second pass then replaces summaries with whole
     // diffs while there is room. In both passes, the roots that destroy something come first.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use pravo_diag::{AdvisedCommand, Flag, Message, Subcommand, message};
-use pravo_workspace::repository::{LeftOutReason, RunScope, pattern_arguments};
+use pravo_workspace::repository::{LeftOutReason, RepositoryPlan, RunScope, pattern_arguments};
 use serde_json::{Value as Json, json};
 
 use super::markdown::code_span;
@@ -19,7 +19,7 @@ pub(crate) enum Markup {
 }
 
 impl Markup {
-    fn code(self, text: &str) -> String {
+    pub(super) fn code(self, text: &str) -> String {
         match self {
             Self::Text => plain_line(text),
             Self::Markdown => code_span(text),
@@ -46,6 +46,11 @@ pub(crate) fn lines(scope: &RunScope, markup: Markup) -> Vec<Message> {
         let name = markup.code(&stage.name);
         lines.push(message!("Stage: {name} ({})", markup.code(&stage.source)));
     }
+    if let Some(branch) = &scope.since {
+        let commit = branch.merge_base.get(..12).unwrap_or(&branch.merge_base);
+        let reference = markup.code(&branch.reference);
+        lines.push(message!("Since: {reference} ({})", markup.code(commit)));
+    }
 
     let mut by_reason: BTreeMap<LeftOutReason, Vec<&String>> = BTreeMap::new();
     for left_out in &scope.left_out {
@@ -60,6 +65,8 @@ pub(crate) fn lines(scope: &RunScope, markup: Markup) -> Vec<Message> {
             LeftOutReason::OtherStages => "in stages",
             LeftOutReason::Terragrunt => "run by Terragrunt",
             LeftOutReason::Module => "modules with tests",
+            LeftOutReason::Excluded => "excluded",
+            LeftOutReason::Unaffected => "not affected",
         };
         lines.push(message!(
             "Left out ({label}): {}",
@@ -103,6 +110,26 @@ pub(crate) fn lines(scope: &RunScope, markup: Markup) -> Vec<Message> {
     lines
 }
 
+/// Like [`lines`], and names the roots that have read their file of variables for the stage.
+pub(crate) fn lines_of_plan(plan: &RepositoryPlan, markup: Markup) -> Vec<Message> {
+    let mut lines = lines(&plan.scope, markup);
+    if let Some(file) = &plan.scope.stage_file
+        && !plan.roots.is_empty()
+    {
+        let readers = plan.roots.iter().filter(|root| root.has_stage_file);
+        let mut names = markup.names(readers.map(|root| &root.name));
+        if names.is_empty() {
+            names = "no root".to_owned();
+        }
+        let after_stage = lines.len().min(1);
+        lines.insert(
+            after_stage,
+            message!("Variables from {}: {names}", markup.code(file)),
+        );
+    }
+    lines
+}
+
 /// The command that applies the shared roots, which may read each other. It must not cover a new
 /// root that nobody reads, because that root may be meant to get stages.
 fn shared_run(scope: &RunScope) -> AdvisedCommand {
@@ -112,7 +139,11 @@ fn shared_run(scope: &RunScope) -> AdvisedCommand {
         match left_out.reason {
             LeftOutReason::New if left_out.needed_by.is_empty() => has_undecided = true,
             LeftOutReason::New | LeftOutReason::NoStages => shared.push(left_out.root.clone()),
-            LeftOutReason::OtherStages | LeftOutReason::Terragrunt | LeftOutReason::Module => {}
+            LeftOutReason::OtherStages
+            | LeftOutReason::Terragrunt
+            | LeftOutReason::Module
+            | LeftOutReason::Excluded
+            | LeftOutReason::Unaffected => {}
         }
     }
 
@@ -130,4 +161,7 @@ pub(crate) fn add_to_json(scope: &RunScope, document: &mut Json) {
     document["stage"] = json!(stage.map(|stage| &stage.name));
     document["stage_source"] = json!(stage.map(|stage| &stage.source));
     document["left_out"] = json!(scope.left_out);
+    if let Some(branch) = &scope.since {
+        document["since"] = json!(branch);
+    }
 }

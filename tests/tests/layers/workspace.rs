@@ -14,11 +14,11 @@ const LAYERS: &[&str] = &[
     "sync",
     "state_check",
     "root",
+    "per_root",
     "workspace",
     "init",
     "run",
     "migration",
-    "per_root",
     "repository",
     "commands",
 ];

@@ -3,19 +3,28 @@
 mod advice;
 mod applying;
 mod backends;
+mod branches;
 mod colleagues;
+mod deleted;
 mod discovery;
 mod histories;
+mod kills;
+mod moves;
 mod objects;
 mod oracle;
+mod overview;
 mod planning;
 mod readers;
 mod saved;
 mod saved_readers;
 mod selection;
 mod shared_roots;
+mod stage_files;
 mod stages;
 mod unknowns;
+
+use std::path::Path;
+use std::process::Command;
 
 use pravo_tests::support::sandbox::{Ran, Sandbox};
 use serde_json::Value as Json;
@@ -86,6 +95,15 @@ fn change_input(repository: &Sandbox, file: &str) {
 fn addresses(repository: &Sandbox, root: &str) -> String {
     let listed = repository.pravo(&format!("-C {root} state list"));
     listed.exits(0).stdout
+}
+
+fn copy_contents(from: &Path, to: &Path) {
+    let copied = Command::new("cp")
+        .arg("-a")
+        .arg(from.join("."))
+        .arg(to)
+        .status();
+    assert!(copied.expect("cp can be started").success());
 }
 
 fn json_lines(ran: &Ran) -> Vec<Json> {

@@ -33,7 +33,7 @@ fn app_and_shared() -> Sandbox {
     repository.pravo("init ./... --approve").exits(0);
     repository.pravo("-C shared apply --auto-approve").exits(0);
     for stage in ["dev", "prod"] {
-        let created = repository.pravo(&format!("state create ./... --stage {stage}"));
+        let created = repository.pravo(&format!("state create ./... --roots app --stage {stage}"));
         created.exits(0).says(&["Left out (no stages): shared"]);
         let applied = repository.pravo(&format!("{APPLY} --stage {stage}"));
         applied.exits(0);
@@ -54,7 +54,8 @@ fn a_new_project_is_left_out_until_it_is_put_into_a_stage() {
     ]);
     assert!(!exists(&repository, "database/pravo.state"));
 
-    repository.pravo("state create ./... --stage prod").exits(0);
+    let create = "state create ./... --roots database --stage prod";
+    repository.pravo(create).exits(0);
     for (selection, statuses) in [
         ("--stage prod", "app:unchanged database:applied"),
         ("--stage dev", "app:unchanged"),
@@ -115,7 +116,8 @@ fn a_project_with_an_empty_default_state_gets_no_stage_from_a_pattern() {
     }
     repository.pravo("init ./... --approve").exits(0);
     repository.pravo("-C dns state create").exits(0);
-    repository.pravo("state create ./... --stage prod").exits(0);
+    let create = "state create --roots app --roots dns --stage prod";
+    repository.pravo(create).exits(0);
 
     let planned = |option| final_statuses(&repository, &format!("plan ./... {option}"), 0);
     assert_eq!(planned("--stage prod"), "app:changes");
@@ -276,7 +278,8 @@ fn a_protected_object_stops_the_destroy_of_the_whole_stage() {
         repository.write(&format!("{root}/main.tf"), code);
     }
     repository.pravo("init ./... --approve").exits(0);
-    repository.pravo("state create ./... --stage qa").exits(0);
+    let create = "state create --roots app --roots db --stage qa";
+    repository.pravo(create).exits(0);
     repository
         .pravo("apply ./... --stage qa --auto-approve")
         .exits(0);

@@ -93,8 +93,10 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/terraform/src/peer.rs", 1),
             ("crates/terraform/src/test_run/files.rs", 1),
             ("crates/terraform/src/tree/directory.rs", 1),
+            ("crates/terraform/src/tree/named_files.rs", 1),
             ("crates/testing/src/tftest/mod.rs", 1),
             ("crates/workspace/src/loader/peer.rs", 1),
+            ("crates/workspace/src/root/moved_from.rs", 1),
         ],
     ),
     (

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use pravo_diag::Span;
+use serde::{Deserialize, Serialize};
 
 use crate::front_end::Language;
 use crate::specification::VersionConstraint;
@@ -22,6 +23,10 @@ pub struct RootSettings {
     pub refresh_all: bool,
     /// `$forget`: addresses whose objects are kept when they are removed from the specification.
     pub forget: Vec<(Address, Option<Span>)>,
+    /// `$settings.moved_from`: the resources that have come from other roots.
+    pub moved_from: Vec<MoveFromRoot>,
+    /// `$settings.removed`: what happens to the objects of a root that is about to be deleted.
+    pub removal: Option<RootRemoval>,
     /// Whether `$settings.parallelism` is set. Otherwise, the number of concurrent calls adapts.
     pub has_fixed_parallelism: bool,
     /// Whether there is a `$publish`.
@@ -32,6 +37,28 @@ pub struct RootSettings {
     pub pravo: Option<VersionConstraint>,
     /// The settings that affect the engine.
     pub engine: EngineSettings,
+}
+
+/// An entry of `$settings.moved_from`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MoveFromRoot {
+    /// The directory of the other root, relative to this root.
+    pub root: String,
+    /// The address in the other root, in pravo's spelling or in Terraform's.
+    pub from: String,
+    /// The address in this root, in either spelling.
+    pub to: String,
+    /// The position of the entry.
+    pub span: Option<Span>,
+}
+
+/// What `$settings.removed` does with the objects of a root.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RootRemoval {
+    /// Every plan is a destroy.
+    Destroy,
+    /// Every plan drops the records, and keeps the objects.
+    Forget,
 }
 
 /// The settings that affect the engine.
@@ -109,8 +136,9 @@ impl Default for StateSettings {
     }
 }
 
-/// Where a state is.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// Where a state is. States store the locations of other states in this form.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Location {
     /// A file, relative to the root.
     File(String),
@@ -161,7 +189,7 @@ impl Location {
 }
 
 /// A location in an object store.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Bucket {
     /// The bucket, or Azure's container.
     pub name: String,

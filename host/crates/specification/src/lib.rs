@@ -85,3 +85,4 @@ pub use requirements::PROVIDERS;
 pub use requirements::{ProviderRequirement, Written};
 pub use root::{Options, Root, Schemas};
 pub use schema::conventions::Conventions;
+pub use settings::MOVED_FROM;

@@ -116,8 +116,8 @@ pub use memory::MemoryStore;
 pub use operator::{Notice, Operator, Warning};
 pub use remote::{LockHolder, Logins, TerraformBackend, TerraformLock, postgres_files};
 pub use state::{
-    Backup, BackupOptions, KeptFiles, Pending, Prune, Pruned, State, TerraformAccess, Trace,
-    Upstream,
+    AssumedChanges, Backup, BackupOptions, KeptFiles, Pending, Prune, Pruned, State,
+    TerraformAccess, Trace, TransferPreview, TransferProgress, Upstream,
 };
 
 /// Returns a state without records, for commands that do not access a store.

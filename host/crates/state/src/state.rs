@@ -2,6 +2,7 @@
 
 mod announced;
 mod arrival;
+mod assumed;
 mod backup;
 mod exclusive;
 mod frozen;
@@ -27,12 +28,14 @@ use pravo_model::settings::{Bucket, Location, StateSettings};
 use pravo_model::state::{StateError, StateErrorKind, StateLock, StateStore, StateView};
 
 pub(crate) use self::arrival::Arrival;
+pub use self::assumed::AssumedChanges;
 pub use self::backup::{Backup, BackupOptions};
 use self::frozen::Frozen;
 pub use self::prune::{Prune, Pruned};
 pub use self::recover::KeptFiles;
 pub(crate) use self::relocate::earlier_logs;
 pub use self::traces::Trace;
+pub use self::transfer::{TransferPreview, TransferProgress};
 use self::upstream::Follower;
 pub use self::upstream::{Pending, Upstream};
 use crate::crypto::{Keys, Passphrases};
@@ -53,6 +56,8 @@ pub struct State {
     backend: ReplaceableBackend,
     context: StateContext,
     follower: Option<Follower>,
+    /// See [`State::assuming`].
+    assumed: Option<AssumedChanges>,
 }
 
 #[derive(Clone)]
@@ -251,6 +256,7 @@ impl State {
             backend: Backend::Memory(store).into(),
             context,
             follower: None,
+            assumed: None,
         }
     }
 
@@ -265,6 +271,7 @@ impl State {
             backend: Backend::Log(Log::remote(client, lease, context.clone())?).into(),
             context,
             follower: None,
+            assumed: None,
         })
     }
 
@@ -277,6 +284,7 @@ impl State {
             backend,
             context,
             follower: None,
+            assumed: None,
         })
     }
 
@@ -421,8 +429,10 @@ impl State {
     /// Returns a view, unless the state is frozen.
     fn usable_view(&self) -> Result<View, StateError> {
         let view = self.view_even_if_frozen()?;
-        if let Some(frozen) = Frozen::of(self, &view)? {
-            return Err(frozen.refusal(self));
+        match Frozen::of(self, &view)? {
+            Some(Frozen::Giving { .. }) if self.assumed.is_some() => {}
+            Some(frozen) => return Err(frozen.refusal(self)),
+            None => {}
         }
         self.remove_earlier_caches(&view)?;
         if let Backend::Log(log) = self.backend() {
@@ -485,13 +495,22 @@ impl State {
 
 impl StateStore for State {
     fn view(&self) -> Result<Box<dyn StateView>, StateError> {
-        Ok(Box::new(match &self.follower {
+        let view = match &self.follower {
             Some(follower) => follower.view(self)?,
             None => self.usable_view()?,
+        };
+        Ok(Box::new(match &self.assumed {
+            Some(assumed) => assumed.apply_to(view, &self.name)?,
+            None => view,
         }))
     }
 
     fn lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
+        if self.assumed.is_some() {
+            let summary =
+                format!("the state {self} was opened to plan a move, and cannot be locked");
+            return Err(refused(summary, ""));
+        }
         if let Some(upstream) = self.upstream() {
             self.allow_writing()?;
             return upstream.lock(self, command);

@@ -65,6 +65,12 @@ pub(crate) enum ViewSource {
         commit: Arc<Commit>,
         past: OnceLock<Result<Box<View>, StateError>>,
     },
+    /// Like `Provisional`, but the commit belongs to no transaction.
+    Assumed {
+        stored: Box<View>,
+        commit: Arc<Commit>,
+        past: OnceLock<Result<Box<View>, StateError>>,
+    },
     /// The tables are self-contained.
     Whole,
     /// The tables of a state that has no file, and no other run.
@@ -192,6 +198,11 @@ impl View {
                     .map_err(StateError::clone)?
             }
             ViewSource::Provisional {
+                stored,
+                commit,
+                past,
+            }
+            | ViewSource::Assumed {
                 stored,
                 commit,
                 past,
@@ -427,17 +438,18 @@ impl StateView for View {
     }
 
     fn is_provisional(&self) -> bool {
-        matches!(self.source, ViewSource::Provisional { .. })
+        match &self.source {
+            ViewSource::Assumed { stored, .. } => stored.is_provisional(),
+            source => matches!(source, ViewSource::Provisional { .. }),
+        }
     }
 
     fn is_encrypted(&self) -> bool {
-        matches!(
-            &self.source,
-            ViewSource::Log {
-                is_encrypted: true,
-                ..
-            }
-        )
+        match &self.source {
+            ViewSource::Log { is_encrypted, .. } => *is_encrypted,
+            ViewSource::Assumed { stored, .. } => stored.is_encrypted(),
+            _ => false,
+        }
     }
 
     fn last_transaction(&self) -> Result<Option<TransactionRecord>, StateError> {
@@ -515,7 +527,7 @@ impl StateView for View {
         }
         match &self.source {
             ViewSource::Log { log, .. } => return log.abandoned(self, intents),
-            ViewSource::Provisional { stored, .. } => {
+            ViewSource::Provisional { stored, .. } | ViewSource::Assumed { stored, .. } => {
                 let abandoned = stored.abandoned()?;
                 intents.retain(|intent| abandoned.contains(intent));
                 return Ok(intents);

@@ -39,11 +39,11 @@
 //! | `sync` | How is Terraform's state kept current? |
 //! | `state_check` | Is this the right state? |
 //! | `root` | Which state do the `settings` select, and what do the `state` commands check? What is read from other `roots`? Which files are `protected`? |
+//! | `per_root` | Which stage and which variables does each of several roots get? |
 //! | `workspace` | How is a root opened with its state? Which `outputs` are shown? Which provisioners may run (`shell`)? |
 //! | `init` | What does `pravo init` install, and what needs approval? |
 //! | `run` | What is checked around a `plan`? When does an `apply` lock and publish? Does a `saved` plan belong to this state? |
 //! | `migration` | How is a Terraform state imported, exported, listed and shared? |
-//! | `per_root` | Which stage and which variables does each of several roots get? |
 //! | `repository` | Which roots does a pattern match, in which order do they run, and what do they pass to each other? |
 //! | `commands` | How is a root validated, tested (`scratch`) or checked for an editor (`preview`)? How does Terraform run a component (`served`)? |
 
@@ -78,6 +78,7 @@ pub use self::{
     commands::{addresses, modules, move_states, preview, scratch, stages},
     loader::DEFAULT_STATE,
     loader::gitignore::keep_out_of_git,
+    loader::stage_file::STAGE_PLACEHOLDER,
     parameters::Parameters,
     parameters::stages::StageOption,
     parameters::tags::TagFile,

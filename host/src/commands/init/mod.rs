@@ -69,6 +69,9 @@ pub(crate) struct Init {
     /// Whether pravo was started as `terraform` or `tofu`.
     #[arg(skip)]
     pub(crate) is_terraform_mode: bool,
+    /// With a pattern, initialise only the roots that a plan with the same --since may need
+    #[arg(long, value_name = "REF", requires = "patterns")]
+    pub(crate) since: Option<String>,
     /// The roots to run in.
     #[command(flatten)]
     pub(crate) roots: super::repository::RootSelection,

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use async_trait::async_trait;
 use pravo_diag::{Diagnostic, Flag, SourceMap, message};
 use pravo_workspace::repository::{
-    ApplyObserver, PlanKeeping, Repository, RepositoryPlan, RootResult, Unreviewed,
+    ApplyObserver, PlanKeeping, Repository, RepositoryPlan, RootMove, RootResult, Unreviewed,
 };
 use pravo_workspace::{Applied, CheckedPlan, Error, FollowUp, Loader, Observer, PlanParts};
 use serde_json::json;
@@ -24,7 +24,7 @@ use crate::observer::{JsonObserver, LineObserver};
 use crate::render::document::{Phase, applied_json, write_diagnostics};
 use crate::render::plan::PlanFormat;
 use crate::render::recap::{PlannedRoot, recap_text};
-use crate::render::roots;
+use crate::render::{moves, roots};
 use crate::terminal::Terminal;
 
 /// The arguments that `apply` and `destroy` have in common.
@@ -293,6 +293,17 @@ impl ApplyObserver for RepositoryApply<'_> {
             self.confirm(&roots::root_question(root), explanation).await
         };
         self.console.exclusively(dialogue).await
+    }
+
+    fn moved(&self, made: &RootMove) {
+        let terminal = &self.context.terminal;
+        if self.request.is_json {
+            let mut document = json!(made);
+            document["type"] = "root_move".into();
+            terminal.json(&document);
+        } else {
+            terminal.line(moves::made(made));
+        }
     }
 
     fn applied(&self, root: &str, result: Result<&Applied, &Error>) {

@@ -1,10 +1,10 @@
-//! `init`, `plan`, `apply`, `drift`, `destroy` and `state create` in several roots, and `show` for
-//! their plan.
+//! The commands that take a pattern of roots, and `show` for the plan of several roots.
 //!
 //! `pravo_workspace::repository` decides what runs when. This module only prints and asks.
 
 mod applying;
 mod console;
+mod overview;
 mod planning;
 
 use std::num::NonZeroUsize;
@@ -13,12 +13,15 @@ use std::path::{Path, PathBuf};
 use clap::{Args, ValueHint};
 use pravo_diag::Diagnostic;
 use pravo_workspace::migration::{self, FirstState};
-use pravo_workspace::repository::{Repository, RepositoryPlan, RepositoryTask, pattern_arguments};
+use pravo_workspace::repository::{
+    DeletedRoot, Repository, RepositoryPlan, RepositoryTask, pattern_arguments,
+};
 use pravo_workspace::{Loader, PlanOptions, StageOption};
 use serde_json::{Value as Json, json};
 
 use self::applying::ApplyRequest;
 use self::console::{RecordedOutput, SharedTerminal};
+pub(super) use self::overview::list_records;
 use super::drift::{self, Drift};
 use super::init::{self, Init};
 use super::planning::Planning;
@@ -38,7 +41,7 @@ pub(super) const DEFAULT_PARALLELISM: usize = 4;
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct RootSelection {
     /// Run in every root below a directory, as in `./...`, which also works without the option's
-    /// name, or in one root; repeatable
+    /// name, or in one root; `!PATTERN` leaves roots out; repeatable
     #[arg(long = "roots", value_name = "PATTERN", value_hint = ValueHint::DirPath)]
     patterns: Vec<String>,
     /// Run in the roots that have no stages, and leave out all others
@@ -67,6 +70,16 @@ impl RootSelection {
 
     /// Finds the roots of the run.
     fn find(&self, base: &Loader, task: RepositoryTask) -> Result<Repository, Failure> {
+        self.find_since(base, None, task)
+    }
+
+    /// Like [`Self::find`]. With a Git reference, it keeps only the roots that the branch can affect.
+    fn find_since(
+        &self,
+        base: &Loader,
+        since: Option<&str>,
+        task: RepositoryTask,
+    ) -> Result<Repository, Failure> {
         let mut base = base.clone();
         if self.no_stage {
             if matches!(base.parameters().stage, StageOption::Given(_)) {
@@ -78,6 +91,7 @@ impl RootSelection {
         Ok(Repository::find(
             &base,
             &self.patterns,
+            since,
             task,
             self.parallelism(),
         )?)
@@ -128,6 +142,12 @@ async fn run_or_decline(startup: &Startup, command: &Command) -> Result<Option<D
                 return Ok(None);
             }
             applying::run(&startup.enter()?, ApplyRequest::apply(arguments, saved)).await?
+        }
+        Command::Graph(arguments) if arguments.roots.is_given() => {
+            overview::graph(&startup.enter()?, arguments)?
+        }
+        Command::Stages(arguments) if arguments.roots.is_given() => {
+            overview::stages(&startup.enter()?, arguments)?
         }
         Command::Show(arguments) => match saved_plan(startup, arguments.file.as_deref())? {
             Some(saved) => planning::show_saved(&startup.enter()?, arguments, &saved)?,
@@ -223,7 +243,8 @@ async fn initialise(context: &CommandContext, arguments: &Init) -> Outcome {
     let terminal = &context.terminal;
     let selection = &arguments.roots;
     let base = context.loader(&arguments.evaluation);
-    let repository = selection.find(&base, RepositoryTask::Init)?;
+    let since = arguments.since.as_deref();
+    let repository = selection.find_since(&base, since, RepositoryTask::Init)?;
     note_scope(context, &repository);
 
     let console = SharedTerminal::new(terminal.clone());
@@ -255,7 +276,7 @@ async fn initialise(context: &CommandContext, arguments: &Init) -> Outcome {
     }
 
     // Only now can the roots be evaluated, which shows whether they read each other in a cycle.
-    selection.find(&base, RepositoryTask::Link)?;
+    selection.find_since(&base, since, RepositoryTask::Link)?;
     Ok(Done::Success)
 }
 
@@ -374,6 +395,16 @@ fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
             document["diagnostics"] = result.diagnostics.into();
         }
         documents.push(document);
+    }
+
+    for DeletedRoot { name, error } in repository.find_deleted_roots()? {
+        terminal.report(&error.diagnostics, &error.sources);
+        let diagnostics = write_diagnostics(&error.diagnostics, &error.sources, Phase::Plan);
+        rows.push(TableRow::deleted(&name));
+        documents.push(
+            json!({ "root": name, "status": "failed", "drift": null, "diagnostics": diagnostics }),
+        );
+        done = Done::Failed;
     }
 
     if arguments.json {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
-use pravo_diag::{Diagnostic, Severity};
+use pravo_diag::Severity;
 use pravo_workspace::repository::{
     PlanKeeping, PlanObserver, Repository, RepositoryPlan, RepositoryTask, RootReview, RootStatus,
 };
@@ -18,7 +18,7 @@ use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
 use crate::observer::QuietObserver;
 use crate::render::plan::PlanFormat;
-use crate::render::roots;
+use crate::render::{html, moves, roots};
 use crate::terminal::Terminal;
 
 /// Plans all roots, prints their plans and a table, and saves them if `--out` is given.
@@ -39,7 +39,9 @@ pub(super) fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
     }
 
     let task = task_for(arguments.destroy);
-    let repository = arguments.roots.find(&base, task)?;
+    let repository = arguments
+        .roots
+        .find_since(&base, arguments.since.as_deref(), task)?;
     let show_sensitive = arguments.planning.show_sensitive;
     let format = arguments.detail.format(&context.terminal, show_sensitive);
     let review = ReviewPrinter::new(&context.terminal, format, arguments.json);
@@ -80,21 +82,19 @@ pub(super) fn show_saved(
     arguments: &Show,
     saved: &RepositoryPlan,
 ) -> Outcome {
-    if arguments.html {
-        let error = Diagnostic::error("arguments", "--html needs the plan of a single root");
-        return Err(Failure::of(error.with_help("use --markdown")));
-    }
-
     let terminal = &context.terminal;
     let base = context.loader(&arguments.evaluation);
     let format = arguments.detail.format(terminal, arguments.show_sensitive);
     let review = ReviewPrinter::new(terminal, format, arguments.json);
     let mut sections = Vec::new();
+    let mut whole_plans = Vec::new();
     for root in &saved.roots {
         let Some(plan) = arguments.read_plan(|parts| saved.plan_of(root, &base, parts))? else {
             continue;
         };
-        if arguments.markdown {
+        if arguments.html {
+            whole_plans.push((root, plan));
+        } else if arguments.markdown {
             sections.extend(roots::MarkdownSection::new(root, &plan, format));
         } else {
             let stage = saved.scope.stage.as_ref().map(|stage| stage.name.as_str());
@@ -103,7 +103,9 @@ pub(super) fn show_saved(
         }
     }
 
-    if arguments.markdown {
+    if arguments.html {
+        terminal.print(&html::page_of_roots(saved, &whole_plans, format));
+    } else if arguments.markdown {
         terminal.print(&roots::markdown(saved, &sections));
     } else {
         review.print_plans(saved);
@@ -197,6 +199,16 @@ impl ReviewPrinter {
         } else if is_worth_showing {
             if root.status != RootStatus::Unchanged {
                 recorder.print(&roots::unknown_outputs_text(root));
+            }
+            recorder.print(&moves::text(root));
+
+            // The plan of a root that only gives or takes records would say that nothing changes.
+            if !root.moves.is_empty()
+                && root.status == RootStatus::Changes
+                && checked.is_empty()
+                && root.held_back == 0
+            {
+                return recorder.report(&plan.document.warnings, &plan.sources);
             }
             recorder.print("\n");
             let format = PlanFormat {

@@ -1,19 +1,19 @@
 //! The graph of a plan's changes, as data for `graph.js`.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
-use pravo_engine::Plan;
 use pravo_model::dependencies::Parts;
 use pravo_model::{Address, Dependencies, JunctionId};
 use serde_json::{Value as Json, json};
 
-use crate::render::entry::PlanEntry;
-use crate::render::groups::enclosing;
+use super::{PageEntry, PagePart};
+use crate::render::groups::GraphNode as _;
 use crate::render::text::plain_line;
 
 /// The first vertices are the entries of the page, in its order. The others are junctions, which
 /// keep the page from growing with the square of the plan.
 struct Vertices<'a> {
+    /// The entries of the plan whose edges are being added.
     entries: HashMap<&'a Address, usize>,
     junctions: HashMap<JunctionId, usize>,
     /// What each vertex depends on.
@@ -45,30 +45,61 @@ impl Vertices<'_> {
     }
 }
 
-/// The edges, and each entry's groups followed by its address. `None` if no object changes.
-pub(super) fn data(plan: &Plan, entries: &[PlanEntry]) -> Option<Json> {
-    let addresses = entries.iter().map(PlanEntry::target);
-    let numbered = addresses.clone().enumerate();
+/// The edges, and each entry's root and groups followed by its address. `None` if no object changes.
+pub(super) fn data(parts: &[PagePart<'_>], entries: &[PageEntry]) -> Option<Json> {
+    let mut of_parts: Vec<HashMap<&Address, usize>> = vec![HashMap::new(); parts.len()];
+    let mut paths = Vec::new();
+    for (vertex, PageEntry { part, entry }) in entries.iter().enumerate() {
+        of_parts[*part].extend(entry.target().map(|address| (address, vertex)));
+        paths.push(entry.target().map(|address| path(&parts[*part], address)));
+    }
+    if of_parts.iter().all(HashMap::is_empty) {
+        return None;
+    }
+
     let mut vertices = Vertices {
-        entries: numbered
-            .filter_map(|(vertex, address)| Some((address?, vertex)))
-            .collect(),
+        entries: HashMap::new(),
         junctions: HashMap::new(),
         needs: vec![Vec::new(); entries.len()],
     };
-    for (address, dependencies) in plan.dependencies() {
-        if let Some(&vertex) = vertices.entries.get(address) {
-            vertices.connect(vertex, dependencies);
+    // The junction that stands for all changes of a root. Publishers come before their readers.
+    let mut whole_roots: HashMap<&str, usize> = HashMap::new();
+    for (part, own_entries) in parts.iter().zip(of_parts) {
+        let own_vertices: BTreeSet<usize> = own_entries.values().copied().collect();
+        vertices.entries = own_entries;
+        vertices.junctions.clear();
+        for (address, dependencies) in part.plan.dependencies() {
+            if let Some(&vertex) = vertices.entries.get(address) {
+                vertices.connect(vertex, dependencies);
+            }
         }
+
+        let Some(root) = part.root else { continue };
+        let names = root.publishers.iter();
+        let publishers: Vec<usize> = names
+            .filter_map(|name| whole_roots.get(&**name))
+            .copied()
+            .collect();
+        for vertex in &own_vertices {
+            vertices.needs[*vertex].extend(&publishers);
+        }
+        whole_roots.insert(&root.name, vertices.needs.len());
+        vertices.needs.push(own_vertices.into_iter().collect());
     }
-    let paths: Vec<_> = addresses.map(|address| address.map(path)).collect();
-    (!vertices.entries.is_empty()).then(|| json!({ "paths": paths, "needs": vertices.needs }))
+    Some(json!({ "paths": paths, "needs": vertices.needs }))
 }
 
-fn path(address: &Address) -> Vec<String> {
-    enclosing(address)
+/// Each step starts with the one before it, and `graph.js` labels it with the rest.
+fn path(part: &PagePart<'_>, address: &Address) -> Vec<String> {
+    let groups = address.enclosing();
+    let steps = groups
         .iter()
         .chain([address])
-        .map(|step| plain_line(step.as_str()))
-        .collect()
+        .map(|step| plain_line(step.as_str()));
+    let Some(root) = part.root else {
+        return steps.collect();
+    };
+    let root = plain_line(&root.name);
+    let in_root = steps.map(|step| format!("{root}.{step}"));
+    [root.clone()].into_iter().chain(in_root).collect()
 }

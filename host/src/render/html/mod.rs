@@ -5,14 +5,17 @@
 //! own script and style sheet, and no request.
 
 mod graph;
+mod roots;
 
 use std::collections::BTreeMap;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use pravo_diag::{Diagnostic, Style, render_all};
+use pravo_diag::{Style, render_all};
 use pravo_engine::{Plan, Provenance};
+use pravo_workspace::repository::RootReview;
 use sha2::{Digest as _, Sha256};
 
+pub(crate) use self::roots::page_of_roots;
 use super::entry::{DRIFT, PlanEntry};
 use super::line::{Line, Sign};
 use super::markup::escape;
@@ -29,14 +32,30 @@ const SCRIPT: &str = concat!(
     include_str!("page.js")
 );
 
-/// Renders the page. Deletions and replacements come first, then the other changes, and then drift.
+/// A plan on the page.
+struct PagePart<'a> {
+    plan: &'a Plan,
+    /// `None` on the page of a single root.
+    root: Option<&'a RootReview>,
+}
+
+/// An entry, and the index of the part that it belongs to.
+struct PageEntry {
+    part: usize,
+    entry: PlanEntry,
+}
+
+/// What is above the entries. Apart from the title, all of it is HTML.
+struct PageHeader {
+    title: String,
+    provenance: String,
+    totals: String,
+    notices: String,
+}
+
+/// Renders the page of a single root.
 pub(crate) fn page(plan: &Plan, format: PlanFormat) -> String {
     let values = ValueChanges::of(plan);
-    let mut entries = outline::unfolded(&plan.document, values, format);
-    outline::sort_by_importance(&mut entries);
-    let (destructive, rest) = entries.split_at(entries.partition_point(PlanEntry::is_destructive));
-    let (others, drift) = rest.split_at(rest.partition_point(|entry| entry.verb != DRIFT));
-
     let counts_line = plan_line(plan.document.summary, Paint::plain());
     let is_empty = !plan.document.has_changes() && values.is_empty();
     let title = match held_back_sentence(plan.document.held_back.len()) {
@@ -46,19 +65,45 @@ pub(crate) fn page(plan: &Plan, format: PlanFormat) -> String {
         None if plan.is_partial() => "No changes in the part that was planned.".to_owned(),
         None => "No changes.".to_owned(),
     };
+
     let totals = totals(&plan.document, values, PlanFormat::default());
     let totals = totals.iter().filter(|line| **line != counts_line);
+    let header = PageHeader {
+        title,
+        provenance: plan.provenance().map(provenance).unwrap_or_default(),
+        totals: totals.map(|line| element("p", "total", line)).collect(),
+        notices: sensitive_notice(format) + &notices(plan, ""),
+    };
+    page_of_parts(&header, &[PagePart { plan, root: None }], format)
+}
+
+/// Deletions and replacements come first, then the other changes, and then drift.
+fn page_of_parts(header: &PageHeader, parts: &[PagePart<'_>], format: PlanFormat) -> String {
+    let mut entries = Vec::new();
+    for (part, PagePart { plan, root }) in parts.iter().enumerate() {
+        let mut of_plan = outline::unfolded(&plan.document, ValueChanges::of(plan), format);
+        outline::sort_by_importance(&mut of_plan);
+        for mut entry in of_plan {
+            if let Some(root) = root {
+                entry.subject = format!("{}: {}", plain_line(&root.name), entry.subject);
+            }
+            entries.push(PageEntry { part, entry });
+        }
+    }
+    entries.sort_by_key(|one| (!one.entry.is_destructive(), one.entry.verb == DRIFT));
+    let (destructive, rest) =
+        entries.split_at(entries.partition_point(|one| one.entry.is_destructive()));
+    let (others, drift) = rest.split_at(rest.partition_point(|one| one.entry.verb != DRIFT));
+
     format!(
         include_str!("page.html"),
-        title = escape(title.trim_end_matches('.')),
-        provenance = plan.provenance().map(provenance).unwrap_or_default(),
-        totals = totals
-            .map(|line| element("p", "total", line))
-            .collect::<String>(),
-        notices = notices(plan, format),
+        title = escape(header.title.trim_end_matches('.')),
+        provenance = header.provenance,
+        totals = header.totals,
+        notices = header.notices,
         counts = counts(&entries),
         destructive = section("Deletions and replacements", destructive),
-        graph = escape(&graph::data(plan, &entries).unwrap_or_default().to_string()),
+        graph = escape(&graph::data(parts, &entries).unwrap_or_default().to_string()),
         others = section("Changes", others),
         drift = section("Changed outside of pravo", drift),
         style = STYLE,
@@ -84,14 +129,29 @@ fn provenance(provenance: &Provenance) -> String {
     stage
         .chain([format!("State: {}", provenance.state)])
         .chain(provenance.tags.iter().cloned())
+        .chain(super::plan::stage_files(provenance))
         .chain(super::plan::changed_variables(provenance))
         .map(|text| element("code", "tag", &plain_line(&text)))
         .collect()
 }
 
-/// The notices at the top of the page: remarks on the plan as a whole, its errors and its warnings.
-fn notices(plan: &Plan, format: PlanFormat) -> String {
-    let diagnostic = |diagnostic: &Diagnostic| {
+fn sensitive_notice(format: PlanFormat) -> String {
+    if format.view.show_sensitive {
+        element("p", "notice update", "This page shows sensitive values.")
+    } else {
+        String::new()
+    }
+}
+
+/// The notices about a plan as a whole, with its errors and its warnings. Each starts with `prefix`.
+fn notices(plan: &Plan, prefix: &str) -> String {
+    let mut html = String::new();
+    if plan.is_partial() {
+        html += &element("p", "notice update", &format!("{prefix}{PARTIAL}"));
+    }
+
+    let warnings = crate::render::warnings::fold(&plan.document.warnings);
+    for diagnostic in plan.blocked.iter().chain(&warnings) {
         let text = render_all(
             std::slice::from_ref(diagnostic),
             &plan.sources,
@@ -102,32 +162,15 @@ fn notices(plan: &Plan, format: PlanFormat) -> String {
         } else {
             "notice update"
         };
-        element("pre", class, text.trim())
-    };
-    let remarks = [
-        format
-            .view
-            .show_sensitive
-            .then_some("This page shows sensitive values."),
-        plan.is_partial().then_some(PARTIAL),
-    ];
-    remarks
-        .into_iter()
-        .flatten()
-        .map(|remark| element("p", "notice update", remark))
-        .chain(
-            plan.blocked
-                .iter()
-                .chain(&crate::render::warnings::fold(&plan.document.warnings))
-                .map(diagnostic),
-        )
-        .collect()
+        html += &element("pre", class, &format!("{prefix}{}", text.trim()));
+    }
+    html
 }
 
 /// A button for each verb, with the number of its entries.
-fn counts(entries: &[PlanEntry]) -> String {
+fn counts(entries: &[PageEntry]) -> String {
     let mut counts = BTreeMap::new();
-    for entry in entries {
+    for PageEntry { entry, .. } in entries {
         *counts
             .entry((Tone::of(entry), entry.verb))
             .or_insert(0_usize) += 1;
@@ -141,7 +184,7 @@ fn counts(entries: &[PlanEntry]) -> String {
     counts.into_iter().map(button).collect()
 }
 
-fn section(title: &'static str, entries: &[PlanEntry]) -> String {
+fn section(title: &'static str, entries: &[PageEntry]) -> String {
     if entries.is_empty() {
         return String::new();
     }
@@ -149,7 +192,10 @@ fn section(title: &'static str, entries: &[PlanEntry]) -> String {
         "<section class=\"entries\"><h2>{title} <small>{}</small></h2>\n\
          <div class=\"card\">\n{}</div></section>",
         entries.len(),
-        entries.iter().map(details).collect::<String>()
+        entries
+            .iter()
+            .map(|one| details(&one.entry))
+            .collect::<String>()
     )
 }
 

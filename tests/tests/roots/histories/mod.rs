@@ -1,11 +1,13 @@
 //! Runs random histories in generated repositories that have stages and shared roots: edits, saved
-//! plans, failures, undo, and two runs at once. `PRAVO_ROOTS_SEEDS` sets the number of repositories.
+//! plans, failures, undo, two runs at once, and moves and removals that are killed.
+//! `PRAVO_ROOTS_SEEDS` sets the number of repositories.
 //!
-//! Three things must hold throughout:
+//! Four things must hold throughout:
 //!
 //! - No run writes to the state of another stage.
 //! - No reader applies a value other than its publisher's current one.
 //! - The saved plan of one root gets the same verdict alone and in a pattern.
+//! - An object that moves between roots has exactly one owner, and no plan creates or destroys it.
 
 mod repository;
 
@@ -17,6 +19,7 @@ use fastrand::Rng;
 use pravo_tests::support::sandbox::Ran;
 
 use self::repository::{GeneratedRepository, STAGES, Stage};
+use super::kills::kill_after_writes;
 use super::{APPLY, json_lines};
 
 const DEFAULT_SEEDS: u64 = 4;
@@ -24,7 +27,9 @@ const DEFAULT_SEEDS: u64 = 4;
 type Event = fn(&mut History);
 
 /// Each history has every event once, in a random order.
-const EVENTS: [Event; 8] = [
+const EVENTS: [Event; 10] = [
+    History::move_spare,
+    History::remove_root,
     History::release,
     History::fail,
     History::target,
@@ -271,6 +276,97 @@ impl History {
                 self.deploy(Some(other)).exits(0);
             }
         }
+    }
+
+    /// Starts a deploy, and kills it at a random write, unless it ends before that.
+    fn kill_deploy(&mut self, stage: &'static str, most_writes: usize) {
+        let command = self.repository.command(APPLY, Some(stage));
+        let writes = self.random.usize(1..=most_writes);
+        if kill_after_writes(command, &self.repository.state_files(stage), writes) {
+            self.count("killed deploys");
+        }
+
+        // A killed run leaves Terraform's lock on a synced state, as Terraform itself would.
+        for file in self
+            .repository
+            .sandbox
+            .files()
+            .into_iter()
+            .map(|(path, _)| path)
+        {
+            if file.to_string_lossy().ends_with(".lock.info") {
+                fs::remove_file(file).expect("the file exists");
+            }
+        }
+    }
+
+    /// The root and the ID of each object `spare` in a stage.
+    fn spares(&self, stage: &'static str) -> Vec<(String, String)> {
+        let mut found = Vec::new();
+        for root in self.repository.roots.iter().filter(|root| root.has_stages) {
+            let show = format!(
+                "-C {} state show {} --json",
+                root.name,
+                root.spare_address()
+            );
+            let shown = self.repository.pravo(&show, Some(stage));
+            if shown.code == 0 {
+                let id = json_lines(&shown).remove(0)["record"]["values"]["id"].to_string();
+                found.push((root.name.clone(), id));
+            }
+        }
+        found
+    }
+
+    /// Moves the resource `spare` between the last two roots, which always have stages.
+    fn move_spare(&mut self) {
+        let [.., target, source] = self.repository.roots.as_mut_slice() else {
+            unreachable!("there are several roots");
+        };
+        target.setting = Some(format!(
+            "$settings: moved_from: [{{root: \"../{}\", from: {:?}, to: {:?}}}]",
+            source.name,
+            source.spare_address(),
+            target.spare_address()
+        ));
+        target.has_spare = true;
+        source.has_spare = false;
+        let target = target.name.clone();
+        self.repository.write();
+
+        for stage in STAGES {
+            let (_, id) = self.spares(stage).remove(0);
+            self.kill_deploy(stage, 6);
+            let between = self.repository.pravo("plan ./...", Some(stage)).exits(0);
+            assert!(!between.stdout.contains("spare will be"), "{between:?}");
+
+            self.deploy(Some(stage)).exits(0);
+            assert_eq!(self.spares(stage), [(target.clone(), id)]);
+            self.count("moves between roots");
+        }
+    }
+
+    /// Removes the last root, which nobody reads, and then brings it back.
+    fn remove_root(&mut self) {
+        let last = self.repository.roots.len() - 1;
+        let removed = "$settings: removed: \"destroy\"";
+        self.repository.roots[last].setting = Some(removed.to_owned());
+        self.repository.write();
+
+        let stage = "dev";
+        self.kill_deploy(stage, 6);
+        self.deploy(Some(stage)).exits(0);
+        assert_eq!(
+            self.run_in_root(last, "state list", Some(stage))
+                .exits(0)
+                .stdout,
+            ""
+        );
+        self.count("removed roots");
+
+        self.repository.roots[last].setting = None;
+        self.repository.write();
+        self.settle(None);
     }
 
     fn at_once(&mut self, runs: [(&str, Stage); 2]) -> [Ran; 2] {

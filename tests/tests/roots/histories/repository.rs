@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
 use fastrand::Rng;
 use pravo_tests::support::sandbox::{Ran, Sandbox};
 
-use crate::roots::{CUE_HEAD, json_lines};
+use crate::roots::{CUE_HEAD, copy_contents, json_lines};
 
 pub(super) const STAGES: [&str; 2] = ["dev", "prod"];
 const ROOTS: usize = 4;
@@ -29,6 +29,10 @@ pub(super) struct GeneratedRoot {
     pub(super) release: u32,
     /// The indexes of the roots that it reads, each with the output that it uses.
     pub(super) inputs: Vec<(usize, &'static str)>,
+    /// Whether it has the one resource that moves between roots.
+    pub(super) has_spare: bool,
+    /// A line of CUE with further settings.
+    pub(super) setting: Option<String>,
 }
 
 pub(super) struct GeneratedRepository {
@@ -129,6 +133,14 @@ output "both" {{ value = "${{terraform_data.first.output}}+${{terraform_data.las
         )
     }
 
+    pub(super) fn spare_address(&self) -> &'static str {
+        if self.is_terraform {
+            "terraform_data.spare"
+        } else {
+            "spare"
+        }
+    }
+
     /// The address of the resource that is applied first.
     pub(super) fn first_resource(&self) -> &'static str {
         if self.is_terraform {
@@ -160,6 +172,8 @@ impl GeneratedRepository {
                 has_stages: index >= shared,
                 release: 0,
                 inputs,
+                has_spare: index == ROOTS - 1,
+                setting: None,
             });
         }
 
@@ -185,13 +199,41 @@ impl GeneratedRepository {
 
     pub(super) fn write(&self) {
         for root in &self.roots {
-            let (file, code) = if root.is_terraform {
-                ("main.tf", root.as_terraform(&self.roots))
+            let (file, mut code, spare, mount) = if root.is_terraform {
+                let spare = "resource \"terraform_data\" \"spare\" {}\n";
+                (
+                    "main.tf",
+                    root.as_terraform(&self.roots),
+                    spare,
+                    "$terraform: {}\n",
+                )
             } else {
-                ("main.cue", root.as_cue(&self.roots))
+                ("main.cue", root.as_cue(&self.roots), "spare: #Data\n", "")
             };
+            if root.has_spare {
+                code += spare;
+            }
             self.sandbox.write(&format!("{}/{file}", root.name), code);
+
+            let settings = format!("{}/settings.cue", root.name);
+            match &root.setting {
+                Some(line) => self
+                    .sandbox
+                    .write(&settings, format!("package root\n{mount}{line}\n")),
+                None => _ = fs::remove_file(self.sandbox.path().join(settings)),
+            }
         }
+    }
+
+    /// The files of the states of a stage, whether they exist or not.
+    pub(super) fn state_files(&self, stage: &str) -> Vec<PathBuf> {
+        let directories = self
+            .roots
+            .iter()
+            .map(|root| self.sandbox.path().join(&root.name));
+        directories
+            .map(|directory| directory.join(format!("pravo.state@{stage}")))
+            .collect()
     }
 
     pub(super) fn command(&self, line: &str, stage: Stage) -> Command {
@@ -282,13 +324,4 @@ impl GeneratedRepository {
         copy_contents(backup.path(), self.sandbox.path());
         result
     }
-}
-
-fn copy_contents(from: &Path, to: &Path) {
-    let copied = Command::new("cp")
-        .arg("-a")
-        .arg(from.join("."))
-        .arg(to)
-        .status();
-    assert!(copied.expect("cp can be started").success());
 }

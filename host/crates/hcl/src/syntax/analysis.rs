@@ -143,20 +143,25 @@ impl Expression {
 }
 
 impl Body {
-    /// Whether one of these functions is called at any depth. That cannot be ruled out for JSON
-    /// that is valid only if some of its properties are blocks.
+    /// Whether one of these functions may be called at any depth.
     pub fn may_call(&self, functions: &[&str]) -> bool {
+        self.may_have_argument(&mut |value| value.may_call(functions))
+    }
+
+    /// Whether `is_wanted` holds for an argument at any depth. That cannot be ruled out for JSON
+    /// that is valid only if some of its properties are blocks.
+    pub fn may_have_argument(&self, is_wanted: &mut dyn FnMut(&Expression) -> bool) -> bool {
         let Ok(content) = self.content(|_| None) else {
             return true;
         };
         content
             .attributes
             .iter()
-            .any(|attribute| attribute.value.may_call(functions))
+            .any(|attribute| is_wanted(&attribute.value))
             || content
                 .blocks
                 .iter()
-                .any(|block| with_stack(|| block.body.may_call(functions)))
+                .any(|block| with_stack(|| block.body.may_have_argument(is_wanted)))
     }
 }
 

@@ -48,6 +48,8 @@ pub enum AnnotationKey {
     ProviderSettings,
     /// The values for other roots.
     Published,
+    /// The other roots of the repository, and where their states are.
+    RememberedRoots,
     /// The types that were seen to become due as time passes.
     RenewingTypes,
     /// The stage that the state belongs to.
@@ -107,6 +109,7 @@ impl AnnotationKey {
             Self::ProjectOutputs => "project outputs 1".into(),
             Self::ProviderSettings => "provider settings 1".into(),
             Self::Published => "published".into(),
+            Self::RememberedRoots => "remembered roots 1".into(),
             Self::RenewingTypes => "renewing types".into(),
             Self::Stage => "stage 1".into(),
             Self::StateAccepted => "state accepted 1".into(),
@@ -209,6 +212,7 @@ mod tests {
             (ProjectOutputs, "project outputs 1"),
             (ProviderSettings, "provider settings 1"),
             (Published, "published"),
+            (RememberedRoots, "remembered roots 1"),
             (RenewingTypes, "renewing types"),
             (Stage, "stage 1"),
             (StateAccepted, "state accepted 1"),

@@ -27,6 +27,7 @@ mod module_name;
 mod overlay;
 mod packages;
 mod policy;
+mod read_paths;
 mod sensitive;
 mod source_files;
 pub(crate) mod stages;
@@ -77,6 +78,8 @@ pub use tags::{TagDefaults, TagUsage, Tags};
 use tree::FileTree;
 pub use tree::ModuleArchive;
 
+pub use self::read_paths::ReadPaths;
+
 /// The maximum size of a source file.
 pub const MAXIMUM_BYTES: u64 = 64 << 20;
 
@@ -105,6 +108,8 @@ pub struct Reader {
     tree: FileTree,
     embedded: Vec<EmbeddedText>,
     empty_embeds: Vec<embed::EmptyEmbed>,
+    /// The directories in which `@embed` has searched for files.
+    searched_directories: Vec<PathBuf>,
     downloads: Option<Arc<dyn pravo_terraform::tree::Downloads>>,
     tree_options: Arc<pravo_terraform::tree::Options>,
 }
@@ -152,6 +157,7 @@ impl Reader {
             tree: FileTree::new(scope),
             embedded: Vec::new(),
             empty_embeds: Vec::new(),
+            searched_directories: Vec::new(),
             downloads: None,
             tree_options: Arc::default(),
         };

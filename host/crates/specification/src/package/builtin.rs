@@ -38,6 +38,10 @@ package settings
 	verify?: "all" | "related"
 	// Whether any change to the state makes a saved plan stale, as in Terraform.
 	strict_plans?: bool
+	// Resources or groups that have come from other roots. `to` is the same as `from` unless it is set.
+	moved_from?: [...{root!: string, from!: string, to?: string}]
+	// What happens to all objects of this root, which is about to be deleted.
+	removed?: "destroy" | "forget"
 	// Version constraint on pravo itself.
 	pravo?: string
 }

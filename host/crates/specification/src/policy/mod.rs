@@ -27,7 +27,7 @@ use self::judge::{Findings, Judge};
 use crate::advice::{ineffective_marks, referenced_names};
 use crate::evaluator::RootEvaluator;
 use crate::imports::policy_imports;
-use crate::load::{Package, Reader, TagUsage, Tags};
+use crate::load::{Package, ReadPaths, Reader, TagUsage, Tags};
 use crate::{Rejected, synthetic};
 
 /// A loaded policy.
@@ -35,6 +35,7 @@ pub struct CuePolicy {
     package: Package,
     imported: Vec<Package>,
     sources: SourceMap,
+    read_paths: ReadPaths,
     /// The names that its files refer to.
     referenced: HashSet<String>,
     tag_usage: TagUsage,
@@ -84,10 +85,16 @@ impl CuePolicy {
             package,
             imported,
             sources: reader.sources().clone(),
+            read_paths: reader.read_paths(),
             tag_usage: reader.tag_usage().clone(),
             secrets: reader.secret_values(),
             warnings,
         })
+    }
+
+    /// The paths on disk that it depends on.
+    pub fn read_paths(&self) -> &ReadPaths {
+        &self.read_paths
     }
 
     /// How its files use the tags.

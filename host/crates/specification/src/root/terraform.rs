@@ -14,11 +14,12 @@ use pravo_terraform::mount::mistakes;
 use pravo_terraform::mount::test_variables;
 use pravo_terraform::pins::{self, Code};
 use pravo_terraform::test_run::TestRun;
-use pravo_terraform::tree::Tree;
+use pravo_terraform::tree::{NamedFiles, Tree};
 
 use super::{Root, Schemas};
 use crate::evaluator::RootEvaluator;
 use crate::literals;
+use crate::load::ReadPaths;
 use crate::nodes::{self, HostKind};
 use crate::terraform::PROJECT;
 use crate::terraform::trees;
@@ -163,6 +164,26 @@ impl Root {
     /// What its Terraform code, if it has any, needs to know of the state.
     pub fn memory(&self) -> Option<&Memory> {
         Some(&self.terraform.as_ref()?.memory)
+    }
+
+    /// The paths on disk that its code depends on, with those that Terraform's functions read.
+    pub fn read_paths(&self) -> ReadPaths {
+        let directory = self.reader.directory();
+        let mut read = self.reader.read_paths();
+        for tree in self.terraform_trees() {
+            let modules = tree.local_directories();
+            read.code_directories
+                .extend(modules.map(|module| directory.join(module)));
+
+            let named = NamedFiles::of(tree, directory, self.reader.scope(), self.workspace());
+            read.paths.extend(named.paths);
+            read.is_incomplete |= named.is_incomplete;
+        }
+
+        let project = self.terraform.as_ref().and_then(|all| all.project.as_ref());
+        let granted = project.iter().flat_map(|project| &project.readable);
+        read.paths.extend(granted.map(|path| directory.join(path)));
+        read
     }
 
     /// Whether its Terraform code may call a function.

@@ -1,15 +1,17 @@
 //! The fields that apply to a root as a whole: `$settings` and `$forget`.
 
 mod fields;
+mod moves;
 mod reader;
 pub(crate) mod state;
 
 use pravo_cue::session::Want;
 use pravo_diag::Diagnostic;
-use pravo_model::settings::{RootSettings, Verify};
+use pravo_model::settings::{RootRemoval, RootSettings, Verify};
 use pravo_model::specification::VersionConstraint;
 
 use self::fields::{may_publish, root_field};
+pub use self::moves::MOVED_FROM;
 use self::reader::{SettingsReader, below};
 use self::state::{OF_STAGE, STAGE_SUFFIX};
 use crate::evaluator::RootEvaluator;
@@ -25,7 +27,7 @@ pub(crate) const FORGET: &str = "$forget";
 pub(crate) const PUBLISH: &str = "$publish";
 
 /// The fields of `$settings`.
-pub(crate) const FIELDS: [&str; 12] = [
+pub(crate) const FIELDS: [&str; 14] = [
     "refresh",
     "refresh_all",
     "verify",
@@ -36,6 +38,8 @@ pub(crate) const FIELDS: [&str; 12] = [
     "pravo",
     "gateway",
     "strict_plans",
+    MOVED_FROM,
+    "removed",
     STAGES,
     DEFAULT_STAGE,
 ];
@@ -132,6 +136,18 @@ impl SettingsReader<'_> {
                     r#"$settings.verify must be "all" or "related""#.to_owned(),
                     String::new(),
                 ),
+                ("removed", Data::String(text)) if text == "destroy" => {
+                    root.removal = Some(RootRemoval::Destroy)
+                }
+                ("removed", Data::String(text)) if text == "forget" => {
+                    root.removal = Some(RootRemoval::Forget)
+                }
+                ("removed", _) => self.error(
+                    path,
+                    r#"$settings.removed must be "destroy" or "forget""#.to_owned(),
+                    r#""forget" drops the records and keeps the objects"#.to_owned(),
+                ),
+                (MOVED_FROM, _) => root.moved_from = self.moves(path, tree),
                 ("strict_plans", Data::Bool(strict)) => root.engine.strict_plans = *strict,
                 ("refresh_all", Data::Bool(all)) => root.refresh_all = *all,
                 // These values were read from the syntax.
@@ -228,6 +244,15 @@ mod tests {
             (
                 "parallelism: 0",
                 "$settings.parallelism must be a number from 1 to 1000, not 0",
+            ),
+            ("removed: true", "$settings.removed must be \"destroy\" or"),
+            (
+                r#"moved_from: [{root: "../shop"}]"#,
+                "$settings.moved_from needs the field from",
+            ),
+            (
+                r#"moved_from: root: "../shop""#,
+                "$settings.moved_from must be a list",
             ),
             ("paralelism: 1", "$settings has no field \"paralelism\""),
             ("state: s4: null", "$settings.state has no field \"s4\""),

@@ -137,6 +137,34 @@ impl SettingsReader<'_> {
         }
         texts
     }
+
+    /// Reads the string in the field `wanted`, if there is such a field.
+    pub(super) fn optional(
+        &mut self,
+        path: &[&str],
+        fields: &[Field],
+        wanted: &str,
+    ) -> Option<String> {
+        let (_, tree) = fields.iter().find(|(field, _)| field == wanted)?;
+        self.text(&below(path, wanted), tree)
+    }
+
+    /// Like [`Self::optional`], and reports an error if the field is missing.
+    pub(super) fn required(
+        &mut self,
+        path: &[&str],
+        fields: &[Field],
+        wanted: &str,
+    ) -> Option<String> {
+        if fields.iter().all(|(field, _)| field != wanted) {
+            self.error_at_label(
+                path,
+                format!("{} needs the field {wanted}", name(path)),
+                String::new(),
+            );
+        }
+        self.optional(path, fields, wanted)
+    }
 }
 
 pub(super) fn name(path: &[&str]) -> String {

@@ -7,7 +7,7 @@ use pravo_model::settings::{Bucket, KeySource, Location, StateSettings};
 
 use super::reader::{SettingsReader, below, name};
 use crate::load::stages::check_stage_name;
-use crate::tree::{Data, Field, Tree};
+use crate::tree::{Data, Tree};
 
 pub(crate) const STORES: &[&str] = &["redb", "s3", "gcs", "azure", "postgres"];
 
@@ -244,21 +244,5 @@ impl SettingsReader<'_> {
             );
         }
         duration
-    }
-
-    fn optional(&mut self, path: &[&str], fields: &[Field], wanted: &str) -> Option<String> {
-        let (_, tree) = fields.iter().find(|(field, _)| field == wanted)?;
-        self.text(&below(path, wanted), tree)
-    }
-
-    fn required(&mut self, path: &[&str], fields: &[Field], wanted: &str) -> Option<String> {
-        if fields.iter().all(|(field, _)| field != wanted) {
-            self.error_at_label(
-                path,
-                format!("{} needs the field {wanted}", name(path)),
-                String::new(),
-            );
-        }
-        self.optional(path, fields, wanted)
     }
 }

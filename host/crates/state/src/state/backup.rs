@@ -71,6 +71,7 @@ impl State {
                     backend: Backend::Log(log.partial()?).into(),
                     context: self.context.clone(),
                     follower: None,
+                    assumed: None,
                 };
                 return state.backup_at(options.at);
             }

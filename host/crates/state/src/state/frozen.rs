@@ -71,7 +71,8 @@ impl Frozen {
                     "the state {frozen} is in the middle of moving {from} to the state {state}"
                 ),
                 message!(
-                    "If that move was interrupted, finish it with: {}",
+                    "If that move was interrupted, repeat the apply of both roots, or finish it \
+                     with: {}",
                     Subcommand::StateMv
                         .with_quoted(from)
                         .with_quoted(to)

@@ -25,7 +25,72 @@ fn receipt(id: &str) -> String {
     AnnotationKey::Transfer(id.to_owned()).name()
 }
 
+/// How far a transfer has come.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TransferProgress {
+    /// Both states are usable, and the source has the records.
+    NotBegun,
+    /// It was interrupted, and has left the source frozen.
+    Interrupted,
+}
+
+/// What a transfer would do.
+#[derive(Debug)]
+pub struct TransferPreview {
+    /// Whether it would start or resume.
+    pub progress: TransferProgress,
+    /// The old and the new address of each record.
+    pub moves: Vec<(Address, Address)>,
+    /// The changes that it would make in the source.
+    pub in_source: Vec<Change>,
+    /// The changes that it would make in the target.
+    pub in_target: Vec<Change>,
+}
+
 impl State {
+    /// What [`State::transfer`] would do, without a lock. `None` if there is no record to move.
+    /// Both states have to [assume](State::assuming) the transfers that come before this one, so
+    /// that they can be viewed after an interruption.
+    ///
+    /// # Errors
+    /// Fails if the transfer would, or if a state cannot be read.
+    pub fn preview_transfer(
+        &self,
+        from: &Address,
+        target: &State,
+        to: &Address,
+        is_selected: impl Fn(&Record) -> bool,
+    ) -> Result<Option<TransferPreview>, StateError> {
+        let source_view = self.view()?;
+        let target_view = target.view()?;
+        let records = leaving(&*source_view, from, is_selected)?;
+        if records.is_empty() {
+            return Ok(None);
+        }
+
+        let resumed_id = match Frozen::of(self, &*source_view)? {
+            Some(frozen) => frozen.transfer_id(from, to, &*target_view)?,
+            None => None,
+        };
+        let moves = moves_of(&records, from, to);
+        let in_target = match &resumed_id {
+            Some(id) if has_taken(&*target_view, id)? => Vec::new(),
+            _ => {
+                refuse_occupied(target, &*target_view, &moves)?;
+                arrivals(records, &*source_view, &*target_view, from, to)?
+            }
+        };
+        Ok(Some(TransferPreview {
+            progress: match resumed_id {
+                Some(_) => TransferProgress::Interrupted,
+                None => TransferProgress::NotBegun,
+            },
+            in_source: departures(&moves),
+            in_target,
+            moves,
+        }))
+    }
+
     /// Moves the records at and under `from` that `is_selected` accepts to `to` in another state.
     /// Returns their old and new addresses.
     ///
@@ -53,40 +118,30 @@ impl State {
         let target_view = target.view_even_if_frozen()?;
 
         // A frozen source is accepted only in order to finish the same transfer.
-        let resumed_id = match &Frozen::of(self, &source_view)? {
+        let resumed_id = match Frozen::of(self, &source_view)? {
             None => None,
-            Some(Frozen::Giving {
-                id,
-                from: frozen_from,
-                to: frozen_to,
-                ..
-            }) if frozen_from == from
-                && frozen_to == to
-                && target_view.annotation(&receipt(id))?.is_some() =>
-            {
-                Some(id.clone())
+            Some(frozen) => {
+                let id = frozen.transfer_id(from, to, &target_view)?;
+                Some(id.ok_or_else(|| frozen.refusal(self))?)
             }
-            Some(frozen) => return Err(frozen.refusal(self)),
         };
         let id = resumed_id.clone().map_or_else(random_id, Ok)?;
         let note = |value: &[u8]| vec![(receipt(&id), Some(value.to_vec()))];
 
-        let records = self.leaving(&source_view, from, is_selected)?;
-        let moves: Vec<_> = records
-            .iter()
-            .filter_map(|record| Some((record.address.clone(), record.address.rebase(from, to)?)))
-            .collect();
-        let is_taken = target_view.annotation(&receipt(&id))?.as_deref() == Some(TAKEN);
-        if !is_taken && let Some((old, new)) = occupied(&target_view, &moves)? {
+        let records = leaving(&source_view, from, is_selected)?;
+        if records.is_empty() {
+            return Err(refused(
+                format!("there is no record at or under {from}"),
+                message!("Run {} to see the addresses.", Subcommand::StateList),
+            ));
+        }
+        let moves = moves_of(&records, from, to);
+        let is_taken = has_taken(&target_view, &id)?;
+        if !is_taken && let Err(refusal) = refuse_occupied(target, &target_view, &moves) {
             if resumed_id.is_some() {
                 conclude(source_lock.write()?, Vec::new(), Frozen::annotation(None)).await?;
             }
-            return Err(refused(
-                format!(
-                    "{old} cannot move to {new}: the state {target} already has a record there"
-                ),
-                "Nothing was moved.",
-            ));
+            return Err(refusal);
         }
 
         let arrivals = arrivals(records, &source_view, &target_view, from, to)?;
@@ -107,70 +162,103 @@ impl State {
                 .await?;
             conclude(target_writer, arrivals, note(TAKEN)).await?;
         }
-        conclude(
-            source_writer,
-            moves
-                .iter()
-                .map(|(old, _)| Change::Remove(old.clone()))
-                .collect(),
-            Frozen::annotation(None),
-        )
-        .await?;
+        conclude(source_writer, departures(&moves), Frozen::annotation(None)).await?;
         Ok(moves)
-    }
-
-    /// The selected records at and under `from`. Fails if there are none, or if an interrupted run
-    /// has left an intent there.
-    fn leaving(
-        &self,
-        view: &dyn StateView,
-        from: &Address,
-        is_selected: impl Fn(&Record) -> bool,
-    ) -> Result<Vec<Record>, StateError> {
-        if let Some(intent) = view
-            .abandoned()?
-            .into_iter()
-            .find(|intent| from.contains(&intent.address))
-        {
-            return Err(refused(
-                format!(
-                    "a run was interrupted while it was changing {}",
-                    intent.address
-                ),
-                message!(
-                    "Run {} to resolve that, and then move it.",
-                    Subcommand::Apply
-                ),
-            ));
-        }
-        let heads = view
-            .heads()?
-            .into_iter()
-            .filter(|(address, _)| from.contains(address));
-        let mut records: Vec<Record> = heads
-            .filter_map(|(address, head)| view.record_of(&address, &head).transpose())
-            .collect::<Result<_, _>>()?;
-        records.retain(is_selected);
-        if records.is_empty() {
-            return Err(refused(
-                format!("there is no record at or under {from}"),
-                message!("Run {} to see the addresses.", Subcommand::StateList),
-            ));
-        }
-        Ok(records)
     }
 }
 
-/// The first move whose new address already has a record or an open intent.
-fn occupied<'m>(
+impl Frozen {
+    /// The ID of the interrupted transfer, if that has these addresses and this target.
+    fn transfer_id(
+        &self,
+        from: &Address,
+        to: &Address,
+        target: &dyn StateView,
+    ) -> Result<Option<String>, StateError> {
+        match self {
+            Self::Giving {
+                id,
+                from: frozen_from,
+                to: frozen_to,
+                ..
+            } if frozen_from == from && frozen_to == to => {
+                Ok(target.annotation(&receipt(id))?.map(|_| id.clone()))
+            }
+            _ => Ok(None),
+        }
+    }
+}
+
+fn has_taken(target: &dyn StateView, id: &str) -> Result<bool, StateError> {
+    Ok(target.annotation(&receipt(id))?.as_deref() == Some(TAKEN))
+}
+
+/// The selected records at and under `from`. Fails if an interrupted run has left an intent there.
+fn leaving(
     view: &dyn StateView,
-    moves: &'m [(Address, Address)],
-) -> Result<Option<&'m (Address, Address)>, StateError> {
+    from: &Address,
+    is_selected: impl Fn(&Record) -> bool,
+) -> Result<Vec<Record>, StateError> {
+    if let Some(intent) = view
+        .abandoned()?
+        .into_iter()
+        .find(|intent| from.contains(&intent.address))
+    {
+        return Err(refused(
+            format!(
+                "a run was interrupted while it was changing {}",
+                intent.address
+            ),
+            message!(
+                "Run {} to resolve that, and then move it.",
+                Subcommand::Apply
+            ),
+        ));
+    }
+    let heads = view
+        .heads()?
+        .into_iter()
+        .filter(|(address, _)| from.contains(address));
+    let mut records: Vec<Record> = heads
+        .filter_map(|(address, head)| view.record_of(&address, &head).transpose())
+        .collect::<Result<_, _>>()?;
+    records.retain(is_selected);
+    Ok(records)
+}
+
+/// The old and the new address of each record.
+fn moves_of(records: &[Record], from: &Address, to: &Address) -> Vec<(Address, Address)> {
+    records
+        .iter()
+        .filter_map(|record| Some((record.address.clone(), record.address.rebase(from, to)?)))
+        .collect()
+}
+
+/// Fails if the new address of a move already has a record or an open intent in the target.
+fn refuse_occupied(
+    target: &State,
+    view: &dyn StateView,
+    moves: &[(Address, Address)],
+) -> Result<(), StateError> {
     let recorded = view.heads()?.into_iter().map(|(address, _)| address);
     let taken: BTreeSet<Address> = recorded
         .chain(view.intents()?.into_iter().map(|intent| intent.address))
         .collect();
-    Ok(moves.iter().find(|(_, new)| taken.contains(new)))
+    match moves.iter().find(|(_, new)| taken.contains(new)) {
+        Some((old, new)) => Err(refused(
+            format!("{old} cannot move to {new}: the state {target} already has a record there"),
+            "Nothing was moved.",
+        )),
+        None => Ok(()),
+    }
+}
+
+/// The changes that remove the records from the source.
+fn departures(moves: &[(Address, Address)]) -> Vec<Change> {
+    moves
+        .iter()
+        .map(|(old, _)| Change::Remove(old.clone()))
+        .collect()
 }
 
 /// The changes that add the records to the target, along with any provider instances that it lacks.

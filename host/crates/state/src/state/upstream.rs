@@ -125,6 +125,7 @@ impl State {
             backend: self.backend.clone(),
             context: self.context.clone(),
             follower: None,
+            assumed: self.assumed.clone(),
         })
     }
 }

@@ -2,6 +2,7 @@
 
 pub(crate) mod advice;
 pub(crate) mod blocking;
+pub(crate) mod directories;
 pub(crate) mod error;
 pub(crate) mod outdated_outputs;
 pub mod permissions;

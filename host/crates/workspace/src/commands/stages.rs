@@ -9,6 +9,7 @@ use pravo_terraform::tree::is_project;
 
 use crate::loader::services::RunServices;
 use crate::parameters::workspaces::DEFAULT;
+use crate::per_root::share::share_of;
 pub use crate::root::stages::advice_for_stage_name;
 use crate::root::workspaces::known_workspaces;
 use crate::run::apply::Operation;
@@ -44,6 +45,50 @@ pub fn stage_names(loader: &Loader) -> Result<Vec<String>, Error> {
     }
 }
 
+/// Which states of several roots a command reads.
+pub enum WantedStates {
+    All,
+    /// Those of the roots without stages.
+    Shared,
+    /// Those of this stage too.
+    SharedAnd(String),
+}
+
+/// A loader for each wanted state of a root that is one of several, with that state's stage.
+/// `loader` is in the command's stage if the root has that stage.
+pub fn loaders_of_states(
+    loader: &Loader,
+    wanted: &WantedStates,
+) -> Result<Vec<(Option<String>, Loader)>, Error> {
+    if let WantedStates::SharedAnd(stage) = wanted
+        && share_of(&loader.clone().with_stage(stage))?.has_stage
+    {
+        return Ok(vec![(Some(stage.clone()), loader.clone())]);
+    }
+    let names = stage_names(loader)?;
+    if names.iter().all(|name| name == DEFAULT) && loader.listed_stages()?.is_empty() {
+        return Ok(vec![(None, loader.clone())]);
+    }
+    if !matches!(wanted, WantedStates::All) {
+        return Ok(Vec::new());
+    }
+
+    loader
+        .trust()
+        .require_review("read the states of all stages")?;
+    let with_loader = |name: String| Ok((Some(name.clone()), in_stage(loader, &name)?));
+    names.into_iter().map(with_loader).collect()
+}
+
+/// A loader for one of the [`stage_names`].
+fn in_stage(loader: &Loader, name: &str) -> Result<Loader, Error> {
+    if loader.listed_stages()?.is_empty() {
+        loader.in_workspace(Some(name))
+    } else {
+        loader.in_listed_stage(name)
+    }
+}
+
 /// Reads the state of every stage. Few people may read all of them, so a state that cannot be
 /// read is only a warning.
 pub fn stage_statuses(base: &Loader) -> Result<Vec<StageStatus>, Error> {
@@ -67,11 +112,7 @@ pub fn stage_statuses(base: &Loader) -> Result<Vec<StageStatus>, Error> {
 
     let mut statuses = Vec::new();
     for name in names {
-        let loader = if stages.is_some() {
-            base.in_listed_stage(&name)?
-        } else {
-            base.in_workspace(Some(&name))?
-        };
+        let loader = in_stage(base, &name)?;
         let state =
             read_state(&loader).inspect_err(|error| warn_unreadable(&base.services, &name, error));
         statuses.push(StageStatus {
@@ -95,7 +136,8 @@ fn warn_unreadable(services: &RunServices, stage: &str, error: &Error) {
     services.reporter.warn(warning.as_slice(), &error.sources);
 }
 
-fn read_state(loader: &Loader) -> Result<StageState, Error> {
+/// Sums up the state that a loader selects.
+pub fn read_state(loader: &Loader) -> Result<StageState, Error> {
     let state = loader.open_state()?;
     let view = state.store().view()?;
     let applies = [Operation::Apply, Operation::Destroy, Operation::Undo(0)].map(Operation::name);

@@ -87,7 +87,7 @@ impl ModuleFetchers {
         if guard.has_target_root() && !trusted.terraform_modules().is_empty() {
             let installer = Arc::new(self.of_terraform.for_target(trusted.terraform_modules()));
             installing(&installer, || {
-                guard.parse_target(loader.parameters(), installer.clone())
+                guard.parse_target(loader.with_stage_file().parameters(), installer.clone())
             })?;
         }
         Ok(root)

@@ -17,7 +17,8 @@ use crate::{Environment, Loader, Parameters};
 /// A hash of the tags and variables that were given, or `None` if there are none. A file counts
 /// with its name, because editing it is like editing the code.
 pub(super) fn given_inputs(loader: &Loader, root: &Root) -> Option<String> {
-    let parameters = loader.parameters();
+    let with_stage_file = loader.with_stage_file();
+    let parameters = with_stage_file.parameters();
     let chooses_stage = |tag: &&String| {
         let name = tag.split('=').next().unwrap_or_default();
         match root.stages() {

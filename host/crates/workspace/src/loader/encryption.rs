@@ -94,7 +94,7 @@ impl Loader {
             return Ok(Arc::default());
         }
 
-        let reader = self.in_workspace(None)?.reader()?;
+        let reader = self.with_stage_file().in_workspace(None)?.reader()?;
         let reader = reader.with_tree_options(Options::for_reading_state);
         let encryption = match reader.encryption(obeyed_variable(self)) {
             Ok(encryption) => Arc::new(ProjectEncryption::from(encryption)),

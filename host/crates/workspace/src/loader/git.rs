@@ -1,9 +1,9 @@
 //! Runs Git in the root's checkout, and reads what is checked out.
 //!
-//! Git is never started for a pull request, whose checkout could configure it.
+//! None of this starts Git for a pull request, whose checkout could configure it.
 
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 
 use pravo_engine::GitCommit;
@@ -104,10 +104,17 @@ pub(crate) fn has_untracked(context: &RootContext, patterns: &[&str]) -> bool {
 }
 
 fn is_in_repository(directory: &Path) -> bool {
+    working_tree(directory).is_some()
+}
+
+/// The top of the working tree that has a directory.
+pub(crate) fn working_tree(directory: &Path) -> Option<PathBuf> {
     let resolved = directory.canonicalize();
     let mut ancestors = resolved.as_deref().unwrap_or(directory).ancestors();
     // In a worktree or a submodule, `.git` is a file.
-    ancestors.any(|above| above.join(".git/HEAD").exists() || above.join(".git").is_file())
+    ancestors
+        .find(|above| above.join(".git/HEAD").exists() || above.join(".git").is_file())
+        .map(Path::to_owned)
 }
 
 /// Reads the output of `git rev-list --header`, in which each commit has its ID, its headers and

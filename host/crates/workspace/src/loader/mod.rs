@@ -18,10 +18,11 @@ pub(crate) mod backend;
 pub(crate) mod context;
 pub(crate) mod encryption;
 pub(crate) mod git;
+pub(crate) mod git_changes;
 pub(crate) mod gitignore;
 pub(crate) mod modules;
 pub(crate) mod operator;
-mod options;
+pub(crate) mod options;
 mod parse;
 pub(crate) mod peer;
 pub(crate) mod project;
@@ -30,6 +31,7 @@ pub(crate) mod purpose;
 pub(crate) mod scratch;
 pub(crate) mod services;
 pub(crate) mod shared_tags;
+pub(crate) mod stage_file;
 pub(crate) mod stages;
 pub(crate) mod unapproved;
 
@@ -382,8 +384,9 @@ impl Loader {
         root: &mut Root,
         ephemeral: &[String],
     ) -> Result<ProjectVariables, Error> {
+        let loader = self.with_stage_file();
         let mut variables = variables::set(
-            &self.parameters,
+            &loader.parameters,
             self.environment(),
             self.source(),
             || self.scope(),
@@ -393,7 +396,11 @@ impl Loader {
 
         // All roots share the files of `-var-file`, so the command checks their names only once.
         if self.pattern.selected_as.is_some() {
-            variables.drop_warnings_about_named_files(root);
+            let mut own_file = None;
+            if loader.parameters.added_stage_file.is_some() {
+                own_file = loader.parameters.named_files().next();
+            }
+            variables.drop_warnings_about_named_files(root, own_file);
         }
         Ok(variables)
     }

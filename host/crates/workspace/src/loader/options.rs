@@ -1,13 +1,16 @@
 //! The parts of a loader that only some callers set. Each is empty for an ordinary run in one root.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use pravo_engine::ConfirmedAccounts;
+use pravo_model::Address;
 use pravo_model::provider::Providers;
 use pravo_modules::Fetcher;
 use pravo_modules::terraform::Installer;
 use pravo_specification::load::Overlay;
+use pravo_state::AssumedChanges;
 use pravo_tfstate::TerraformAddresses;
 use pravo_wasm::{Served, SharedComponents};
 
@@ -58,4 +61,16 @@ pub(crate) struct PatternMembership {
     pub(crate) selected_as: Option<SelectedRoot>,
     /// The accounts that the plans of the other roots have confirmed. Only set for a review.
     pub(crate) accounts: Option<ConfirmedAccounts>,
+    /// The moves to or from this root that the command has yet to make. Only set for a review.
+    pub(crate) moves: Option<AssumedMoves>,
+    /// The directories that use `$settings.moved_from`, which one search finds for all roots.
+    pub(crate) declaring_moves: Option<Arc<OnceLock<Vec<PathBuf>>>>,
+}
+
+/// The moves between roots that the plan of one root takes as made.
+#[derive(Clone, Default)]
+pub(crate) struct AssumedMoves {
+    pub(crate) changes: AssumedChanges,
+    /// The records that leave the root, each with the name of its new root.
+    pub(crate) departures: BTreeMap<Address, String>,
 }

@@ -23,6 +23,10 @@ impl Loader {
     /// workspace, and its CUE code can read that as the tag `workspace`. So `adjust` may be called
     /// more than once.
     pub(crate) fn parse_with(&self, adjust: impl Fn(Reader) -> Reader) -> Result<Root, Error> {
+        self.with_stage_file().parse_with_own_parameters(adjust)
+    }
+
+    fn parse_with_own_parameters(&self, adjust: impl Fn(Reader) -> Reader) -> Result<Root, Error> {
         let load =
             |reader| Ok::<_, Error>(Root::load_with(adjust(reader), &self.parameters.options())?);
         if !is_project(self.source()) {

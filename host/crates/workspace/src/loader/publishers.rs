@@ -11,7 +11,7 @@ use pravo_engine::StoredOutputs;
 use pravo_files::Environment;
 use pravo_model::settings::{Location, StateSettings};
 use pravo_model::specification::Output;
-use pravo_state::TerraformBackend;
+use pravo_state::{State, TerraformBackend};
 use pravo_tfstate::{Backend, BackendKind};
 use serde_json::Value as Json;
 use url::Url;
@@ -79,11 +79,16 @@ pub(crate) struct SelectedRoot {
 impl StateIdentity {
     /// The identity of one of pravo's states. This sends no request.
     pub(crate) fn of_store(loader: &Loader, settings: &StateSettings) -> Result<Self, Error> {
-        let place = loader.store(settings)?.place();
-        Ok(Self::Pravo(match settings.location {
+        Ok(Self::of_state(&loader.store(settings)?, settings))
+    }
+
+    /// The identity of the state that `settings` have led to.
+    pub(crate) fn of_state(state: &State, settings: &StateSettings) -> Self {
+        let place = state.place();
+        Self::Pravo(match settings.location {
             Location::File(_) => real_path(Path::new(&place)),
             _ => place,
-        }))
+        })
     }
 
     /// The identity of Terraform's state of a workspace. `None` if the backend is incomplete, or is

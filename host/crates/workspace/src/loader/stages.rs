@@ -60,6 +60,14 @@ impl Loader {
         self.stage_choice().map(|choice| choice.name)
     }
 
+    /// The stage that a command names for all of its roots, with any option or variable.
+    ///
+    /// # Errors
+    /// If it names two.
+    pub fn command_stage_name(&self) -> Result<Option<String>, Error> {
+        Ok(self.command_stage()?.map(|choice| choice.name))
+    }
+
     /// The names in `$settings.stages`, whichever stage is asked for. Nothing is evaluated.
     pub fn listed_stages(&self) -> Result<Vec<String>, Error> {
         let stages = self.clone().without_stage().read_stages()?;

@@ -32,6 +32,10 @@ pub struct Parameters {
     /// The tag files whose tags have been merged into `tags`.
     pub(crate) merged_tag_files: Vec<TagFile>,
     pub stage: StageOption,
+    /// `--stage-file`: a path from each root, in which `STAGE` stands for the root's stage.
+    pub stage_file: Option<PathBuf>,
+    /// The root's stage file, relative to the root, once it is among the files of variables.
+    pub(crate) added_stage_file: Option<PathBuf>,
     /// The policies besides those in `$settings`. Their tags may be given too.
     pub policies: Vec<PathBuf>,
     /// The tags of a saved plan, which may be for a policy that only the plan was checked against.
@@ -81,6 +85,15 @@ impl Parameters {
     /// All tag files that were given, from the lowest precedence to the highest.
     pub(crate) fn all_tag_files(&self) -> impl Iterator<Item = &TagFile> {
         self.merged_tag_files.iter().chain(&self.tag_files)
+    }
+
+    /// The paths of `--tag-file` and `-var-file`, from the working directory.
+    pub(crate) fn named_files(&self) -> impl Iterator<Item = &Path> {
+        let of_project = self.variables.iter().filter_map(|option| match option {
+            VariableOption::File(file) => Some(file.path()),
+            VariableOption::Value { .. } => None,
+        });
+        of_project.chain(self.all_tag_files().map(TagFile::path))
     }
 
     /// Adds the tags of a saved plan. Tags that are given now take precedence.

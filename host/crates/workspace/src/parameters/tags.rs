@@ -8,9 +8,11 @@ use std::sync::{Arc, OnceLock};
 use pravo_cue::Value;
 use pravo_cue::data::{self, Format};
 use pravo_cue::syntax::literal::plain_string;
-use pravo_diag::{Diagnostic, codes};
+use pravo_diag::{Diagnostic, FileId, codes};
 use pravo_files::Environment;
 use pravo_specification::load::{Encoding, MAXIMUM_BYTES, TagDefaults, Tags};
+use pravo_terraform::hcl::syntax::{self, Attribute, Expression, ExpressionKind};
+use pravo_terraform::variables::literal;
 
 use crate::Error;
 
@@ -51,13 +53,16 @@ impl TagFile {
             Some(Encoding::Data(format @ (Format::Json | Format::Yaml | Format::Toml))) => {
                 from_data(format, &text)
             }
+            _ if pravo_files::extension(&self.path).as_deref() == Some("tfvars") => {
+                from_tfvars(&text)
+            }
             _ => match data_format(&text) {
                 Some(format) => from_data(format, &text),
                 None => from_lines(&text),
             },
         };
-        let help = "a file of variables has NAME=VALUE on each line, or is JSON, YAML or TOML with \
-                    strings, numbers and booleans";
+        let help = "a file of variables has NAME=VALUE on each line, or is JSON, YAML, TOML or \
+                    .tfvars with strings, numbers and booleans";
         tags.map_err(|why| {
             Error::of(
                 Diagnostic::error(codes::CUE_TAG, format!("{}: {why}", self.path.display()))
@@ -121,6 +126,37 @@ fn from_data(format: Format, text: &str) -> Result<Tags, String> {
     Ok(Tags {
         values: fields.iter().map(tag).collect::<Result<_, _>>()?,
     })
+}
+
+/// Parses one of Terraform's files of variables that has only strings, numbers and booleans.
+fn from_tfvars(text: &str) -> Result<Tags, String> {
+    let attributes = syntax::parse(FileId(0), text)
+        .and_then(|body| body.attributes())
+        .map_err(|error| {
+            let start = error.labels.first().map_or(0, |label| label.span.start);
+            let before = text.get(..start as usize).unwrap_or_default();
+            format!("syntax error at line {}", before.matches('\n').count() + 1)
+        })?;
+
+    let mut tags = Tags::default();
+    for Attribute { name, value } in &attributes {
+        let name = name.text.to_string();
+        let text = scalar_text(value)
+            .ok_or_else(|| format!("the value of {name} is not a string, number or boolean"))?;
+        tags.values.insert((name, Some(text)));
+    }
+    Ok(tags)
+}
+
+/// The value of a literal in HCL, as `-t` takes it.
+fn scalar_text(expression: &Expression) -> Option<String> {
+    match &expression.kind {
+        ExpressionKind::Literal(value) if !value.is_null() => {
+            Some(value.as_str().map_or_else(|| literal(value), str::to_owned))
+        }
+        ExpressionKind::Negate(number) => Some(format!("-{}", scalar_text(number)?)),
+        _ => None,
+    }
 }
 
 /// Whether the YAML source contains `name` followed by exactly this value.

@@ -5,6 +5,7 @@
 //! given.
 
 use std::collections::BTreeMap;
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
@@ -111,8 +112,9 @@ pub(crate) struct ProjectVariables {
 }
 
 impl ProjectVariables {
-    /// Drops the warnings about names in a `-var-file` that `root` does not declare.
-    pub(crate) fn drop_warnings_about_named_files(&mut self, root: &Root) {
+    /// Drops the warnings about names in a `-var-file` that `root` does not declare, except for those
+    /// about the file that is the root's own.
+    pub(crate) fn drop_warnings_about_named_files(&mut self, root: &Root, own_file: Option<&Path>) {
         let saved = &self.saved.sources;
         self.warnings.retain(|warning| {
             let label = warning.labels.first();
@@ -120,7 +122,7 @@ impl ProjectVariables {
                 return true;
             };
             let named = SourceKind::NamedFile(file.path().display().to_string());
-            !saved.iter().any(|source| source.kind == named)
+            own_file == Some(file.path()) || !saved.iter().any(|source| source.kind == named)
         });
     }
 }
@@ -339,19 +341,28 @@ fn automatic_files(root: &Path, scope: &Scope) -> Result<Vec<Source>, Error> {
     });
     let mut ranked = Vec::new();
     for name in entries.map_err(|error| Error::file("read", root, &error))? {
-        match name.as_encoded_bytes() {
-            b"terraform.tfvars" | b"terraform.tfvars.json" => ranked.push((0, name)),
-            other if other.ends_with(b".auto.tfvars") || other.ends_with(b".auto.tfvars.json") => {
-                ranked.push((1, name))
-            }
-            _ => {}
-        }
+        ranked.extend(automatic_rank(&name).map(|rank| (rank, name)));
     }
     ranked.sort();
     ranked
         .iter()
         .map(|(_, name)| Ok(file(name.as_ref(), read(root, name.as_ref(), scope)?)))
         .collect()
+}
+
+/// Whether a project reads the file with this name without being told to.
+pub(crate) fn is_automatic_file(name: &OsStr) -> bool {
+    automatic_rank(name).is_some()
+}
+
+/// The precedence of a file that a project reads without being told to. `None` for other files.
+fn automatic_rank(name: &OsStr) -> Option<u8> {
+    let name = name.as_encoded_bytes();
+    match name.strip_suffix(b".json").unwrap_or(name) {
+        b"terraform.tfvars" => Some(0),
+        other if other.ends_with(b".auto.tfvars") => Some(1),
+        _ => None,
+    }
 }
 
 fn read(directory: &Path, path: &Path, scope: &Scope) -> Result<Arc<str>, Error> {

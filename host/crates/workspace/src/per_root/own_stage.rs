@@ -118,17 +118,64 @@ pub(crate) fn own_stage(loader: &Loader, root: &Root) -> Result<OwnStage, Error>
     Ok(listing_error.map_or(OwnStage::Shared, OwnStage::Unknown))
 }
 
-/// Whether the root is a project to which a workspace can be added without creating its objects
-/// a second time, because it already has stages or has no state yet.
-pub(crate) fn accepts_new_workspace(loader: &Loader, root: &Root) -> Result<bool, Error> {
-    if root.project().is_none()
-        || root.stages().is_some()
-        || tag_of_state(root).is_some()
-        || only_workspace(root).is_some()
+/// Whether the root is a project that has neither stages nor a state yet.
+pub(crate) fn is_new_project(loader: &Loader, root: &Root) -> Result<bool, Error> {
+    Ok(may_have_workspaces(root)
+        && !uses_workspaces(loader)?
+        && !workspace_was_used(loader, DEFAULT)?)
+}
+
+/// A copy of this loader that creates the state of the `chosen` stage, if the root has stages that
+/// it does not list. A new project gets its first stage only if the command `names_root`.
+pub(crate) fn with_new_stage(
+    base: &Loader,
+    root: &Root,
+    chosen: &StageChoice,
+    names_root: bool,
+) -> Result<Option<Loader>, Error> {
+    let name = &chosen.name;
+    let loader = if root.stages().is_some() {
+        None
+    } else if let Some(tag) = tag_of_state(root) {
+        // The code may allow only some values for the variable.
+        let loader = base
+            .without_stage_variable()?
+            .with_tag(format!("{tag}={name}"));
+        match loader.state_settings() {
+            Err(error) if is_refused_by_code(&error) => None,
+            _ => Some(loader),
+        }
+    } else if (may_have_workspaces(root) && uses_workspaces(base)?)
+        || (names_root && is_new_project(base, root)?)
     {
-        return Ok(false);
+        Some(base.clone().with_stage(name))
+    } else {
+        None
+    };
+    Ok(loader.map(Loader::allowing_new_workspace))
+}
+
+/// Like [`with_unlisted_stage`], but opens no state, and so accepts any stage that the root could have.
+pub(crate) fn with_assumed_stage(
+    base: &Loader,
+    root: &Root,
+    chosen: &StageChoice,
+) -> Result<Option<Loader>, Error> {
+    let name = &chosen.name;
+    if let Some(tag) = tag_of_state(root) {
+        let loader = base.without_stage_variable()?;
+        return Ok(Some(loader.with_tag(format!("{tag}={name}"))));
     }
-    Ok(uses_workspaces(loader)? || !workspace_was_used(loader, DEFAULT)?)
+    let may_have_stage = may_have_workspaces(root) || only_workspace(root) == Some(name);
+    Ok(may_have_stage.then(|| base.clone().with_stage(name)))
+}
+
+/// Whether the root is a project whose stages, if it has any, are just its workspaces.
+fn may_have_workspaces(root: &Root) -> bool {
+    root.project().is_some()
+        && root.stages().is_none()
+        && tag_of_state(root).is_none()
+        && only_workspace(root).is_none()
 }
 
 /// Whether the variable `tag` has made the choice, as opposed to an option that exists for stages.
@@ -150,16 +197,14 @@ fn tag_of_state(root: &Root) -> Option<&'static str> {
 fn has_state(loader: &Loader) -> Result<bool, Error> {
     match loader.open_state() {
         Ok(state) => Ok(state.store().view()?.last_transaction()?.is_some()),
-        Err(error)
-            if error
-                .diagnostics
-                .iter()
-                .all(|one| one.code == codes::CUE_EVAL) =>
-        {
-            Ok(false)
-        }
+        Err(error) if is_refused_by_code(&error) => Ok(false),
         Err(error) => Err(error),
     }
+}
+
+fn is_refused_by_code(error: &Error) -> bool {
+    let mut diagnostics = error.diagnostics.iter();
+    diagnostics.all(|one| one.code == codes::CUE_EVAL)
 }
 
 /// The stage of a project that has no list of stages. `None` if it has only one state.

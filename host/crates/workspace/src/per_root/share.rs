@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 
 use pravo_diag::Diagnostic;
 use pravo_specification::Root;
-use pravo_specification::load::TagUsage;
+use pravo_specification::load::{StageChoice, TagUsage};
 
-use super::own_stage::with_unlisted_stage;
+use super::own_stage::{with_assumed_stage, with_unlisted_stage};
 use crate::base::values::some_of;
 use crate::loader::shared_tags::takes;
 use crate::loader::stages::STAGE_TAGS;
@@ -28,6 +28,19 @@ pub(crate) struct Share {
 
 /// Narrows the variables and the stage of a loader to those that its root has.
 pub(crate) fn share_of(loader: &Loader) -> Result<Share, Error> {
+    share_with(loader, with_unlisted_stage)
+}
+
+/// Like [`share_of`], but opens no state. A root that does not list its stages gets any stage.
+pub(crate) fn assumed_share_of(loader: &Loader) -> Result<Share, Error> {
+    share_with(loader, with_assumed_stage)
+}
+
+/// `with_stage` puts a root that lists no stages into the command's stage, if the root has that stage.
+fn share_with(
+    loader: &Loader,
+    with_stage: impl Fn(&Loader, &Root, &StageChoice) -> Result<Option<Loader>, Error>,
+) -> Result<Share, Error> {
     let chosen = loader.command_stage()?;
     if chosen.is_none() && loader.parameters.stage != StageOption::Ignored {
         return share_of_variables(loader.clone());
@@ -48,8 +61,7 @@ pub(crate) fn share_of(loader: &Loader) -> Result<Share, Error> {
 
     // Looking for a workspace evaluates the settings, which refuse the variables of other roots.
     if let Some(chosen) = &chosen
-        && let Some(staged) =
-            with_unlisted_stage(&share.loader, &parse_leniently(&share.loader)?, chosen)?
+        && let Some(staged) = with_stage(&share.loader, &parse_leniently(&share.loader)?, chosen)?
     {
         share.loader = staged;
         share.has_stage = true;

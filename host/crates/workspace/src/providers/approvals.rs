@@ -24,7 +24,7 @@ impl Loader {
     pub(crate) fn approval_stage(&self, root: &Root) -> ApprovalStage {
         let target = self
             .guard()
-            .and_then(|guard| guard.root_with_stages(self.parameters()));
+            .and_then(|guard| guard.root_with_stages(self.with_stage_file().parameters()));
         let root = target.as_ref().unwrap_or(root);
         let is_listed = root.stages().is_some();
         let name = self

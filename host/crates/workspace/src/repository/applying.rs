@@ -13,6 +13,7 @@ use pravo_model::plan::Summary;
 
 use super::checking::{OutputStatus, RootCheck, is_stale};
 use super::links::OutputSource;
+use super::moves::MissedMove;
 use super::schedule::{TurnOutcome, wait_for};
 use super::{ApplyObserver, Repository, RepositoryPlan, RootReview, RootStatus};
 use crate::root::roots::CHANGED;
@@ -76,6 +77,16 @@ impl RootResult {
         }
     }
 
+    fn without_move(review: &RootReview, missed: &MissedMove) -> Self {
+        match missed {
+            MissedMove::OtherRoot(other) if review.status != RootStatus::Failed => Self {
+                waits_for: vec![other.clone()],
+                ..Self::new(review, RootOutcome::Skipped)
+            },
+            _ => Self::new(review, RootOutcome::Failed),
+        }
+    }
+
     fn of_error(review: &RootReview, error: &Error) -> Self {
         if is_stale(error) {
             Self::new(review, RootOutcome::Stale)
@@ -120,6 +131,9 @@ impl Repository {
         if plan.is_destroy && plan.file.is_some() {
             self.lock_all(observer)?;
         }
+        if plan.file.is_some() {
+            self.assume_moves();
+        }
         let mut checks = BTreeMap::new();
         if plan.file.is_some() || observer.has_asked() {
             checks = self.check_all(plan, observer)?;
@@ -128,6 +142,7 @@ impl Repository {
             return Ok(self.refuse(plan, &checks, observer));
         }
 
+        let missed_moves = self.make_moves(plan, observer)?;
         self.begin_phase();
         let changed_roots = Mutex::new(BTreeSet::new());
         let changed = || changed_roots.lock().unwrap_or_else(PoisonError::into_inner);
@@ -135,6 +150,10 @@ impl Repository {
             let Some(apply) = RootApply::new(self, plan, index, observer) else {
                 return TurnOutcome::Stopped(None);
             };
+            if let Some(missed) = missed_moves.get(&apply.review.name) {
+                return TurnOutcome::Stopped(Some(RootResult::without_move(apply.review, missed)));
+            }
+
             let mut check = match checks.get(&index) {
                 Some(Ok(check)) => check.clone(),
                 _ => RootCheck::default(),
@@ -204,8 +223,13 @@ impl Repository {
         let mut ordered = Vec::new();
         for review in &plan.roots {
             let Some(index) = self.index_of(&review.name) else {
-                // A saved plan has no plan for the root, and so cannot even open it.
-                ordered.push(RootResult::new(review, RootOutcome::NotApproved));
+                // The root has no code, or a saved plan has no plan with which to open it.
+                let outcome = if review.is_deleted {
+                    RootOutcome::Failed
+                } else {
+                    RootOutcome::NotApproved
+                };
+                ordered.push(RootResult::new(review, outcome));
                 continue;
             };
 
@@ -334,7 +358,9 @@ impl<'a> RootApply<'a> {
         if self.review.status == RootStatus::Unchanged && !check.has_something_to_record {
             let plan = workspace.plan_for(PlanUse::Apply, &self.plan.options);
             let plan = Box::pin(plan).await?;
-            if !plan.is_refused() && !workspace.has_something_to_record(plan.inner())? {
+            if !plan.is_refused()
+                && !repository.has_something_to_record(&workspace, plan.inner())?
+            {
                 return Ok(self.result(RootOutcome::Unchanged));
             }
         }
@@ -346,12 +372,16 @@ impl<'a> RootApply<'a> {
         }
         let held = early.map(|lock| lock.hand_to(&mut workspace)).transpose()?;
         let locked = workspace.lock_unless_held(held)?;
-        let pending = match Box::pin(self.choose_plan(&workspace, locked, reviewed, check)).await? {
-            Ok(pending) => pending,
-            Err(outcome) => return Ok(self.result(outcome)),
-        };
+        let mut pending =
+            match Box::pin(self.choose_plan(&workspace, locked, reviewed, check)).await? {
+                Ok(pending) => pending,
+                Err(outcome) => return Ok(self.result(outcome)),
+            };
 
-        let was_empty = pending.plan().is_empty();
+        pending.remembered_roots =
+            repository.remembered_roots_update(&workspace.command_loader, &*workspace.view()?)?;
+
+        let was_empty = pending.plan().is_empty() && self.review.moves.is_empty();
         let name = &self.review.name;
         let objects = repository.check_against_applied(name, &workspace, pending.plan().inner())?;
         let mut applied = Box::pin(pending.apply(self)).await?;
@@ -409,6 +439,7 @@ impl<'a> RootApply<'a> {
             let is_final = check.inputs == OutputStatus::AsReviewed
                 && check.attempts.is_empty()
                 && !has_waited
+                && self.review.moves.is_empty()
                 && (self.is_saved() || self.review.status == RootStatus::Unchanged);
             match self.check_again(workspace, reviewed, is_final).await {
                 Ok(()) if is_final => {
@@ -475,6 +506,7 @@ impl<'a> RootApply<'a> {
             // Its apply starts with the same checks.
             (true, true) => Ok(()),
             (false, _) if !is_approved => Ok(()),
+            _ if !self.review.moves.is_empty() => workspace.check_reviewed_after_moves(reviewed),
             _ => {
                 let policies = &self.plan.options.policies;
                 workspace.check_reviewed(reviewed, policies).await

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use pravo_diag::{Diagnostic, codes};
 use pravo_engine::{Plan, PlanAttempts, PublishAction};
+use pravo_model::state::StateCommand;
 
 use super::applying::RootApply;
 use super::links::OutputSource;
@@ -14,7 +15,7 @@ use super::{ApplyObserver, Repository, RepositoryPlan};
 use crate::loader::publishers::RootOutputs;
 use crate::root::roots::MISSING_OUTPUT;
 use crate::sync::current_view;
-use crate::{Error, PlanParts};
+use crate::{Error, PlanParts, Workspace};
 
 const STALE: &str = "plan.stale";
 
@@ -111,14 +112,20 @@ impl RootApply<'_> {
             return Ok(Default::default());
         };
         // The plan has to be judged by what a running apply leaves behind.
-        let may_wait = workspace.loader.services.lock_timeout.is_some() && !self.plan.is_destroy;
+        let may_wait = workspace.loader.services.lock_timeout.is_some()
+            && !self.plan.is_destroy
+            && workspace.loader.pattern.moves.is_none();
         if may_wait && workspace.store.lock_status()?.is_some() {
             drop(workspace.lock()?);
         }
 
         let policies = &self.plan.options.policies;
-        workspace.check_reviewed(&reviewed, policies).await?;
         let attempts = reviewed.attempts(&*workspace.view()?)?;
+        if attempts.is_empty() && self.has_begun_moves(&workspace)? {
+            workspace.check_reviewed_after_moves(&reviewed)?;
+        } else {
+            workspace.check_reviewed(&reviewed, policies).await?;
+        }
         if !attempts.is_finished {
             self.check_readers(&reviewed)?;
             self.repository
@@ -145,9 +152,25 @@ impl RootApply<'_> {
         let check = RootCheck {
             inputs,
             attempts,
-            has_something_to_record: workspace.has_something_to_record(&reviewed)?,
+            has_something_to_record: !self.review.moves.is_empty()
+                || self
+                    .repository
+                    .has_something_to_record(&workspace, &reviewed)?,
         };
         Ok((check, outputs))
+    }
+
+    /// Whether an earlier run has begun or made one of the moves that the review has shown.
+    fn has_begun_moves(&self, workspace: &Workspace) -> Result<bool, Error> {
+        if self.review.moves.is_empty() {
+            return Ok(false);
+        }
+        // A move opens a transaction in both states before it freezes the source.
+        let last = workspace.view()?.last_transaction()?;
+        let was_killed = last.is_some_and(|last| {
+            last.ended.is_none() && StateCommand::of(&last) == Some(StateCommand::Move)
+        });
+        Ok(was_killed || !self.repository.pending_moves().are_untouched(self.review))
     }
 
     /// Fails if the plan destroys something or changes an output, and a root that depends on this one

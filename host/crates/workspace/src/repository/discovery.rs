@@ -1,7 +1,7 @@
 //! Finds the roots below a directory, and tells them from the modules and packages that they use.
 //! Every command that takes a pattern of roots uses this search.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use pravo_diag::SourceMap;
@@ -12,37 +12,18 @@ use pravo_terraform::test_run::DEFAULT_DIRECTORY as TESTS;
 use pravo_terraform::tree::is_project;
 use pravo_tfstate::STATE_FILE;
 
+use super::patterns::{RootPatterns, WILDCARD};
 use super::schedule::in_parallel;
 use super::{LeftOutReason, LeftOutRoot, RepositoryRoot, RepositoryTask, no_roots};
+use crate::base::directories::{directories_where, has_file};
 use crate::loader::project::is_initialised;
 use crate::per_root::share::parse_leniently;
 use crate::root::state::orphans::{check_state_without_code, is_state_file};
 use crate::run::plan::provenance::relative_to;
 use crate::{Error, Loader};
 
-const WILDCARD: &str = "...";
-const MOST_DIRECTORIES: usize = 100_000;
-
 /// The folder in which Terraform's standard layout keeps modules.
 const MODULES: &str = "modules";
-
-/// Whether an argument stands for a directory and all below it.
-pub fn is_pattern(argument: &str) -> bool {
-    argument.rsplit('/').next() == Some(WILDCARD)
-}
-
-/// The arguments that select the roots of `patterns` in an advised command.
-pub fn pattern_arguments(patterns: &[String]) -> String {
-    let argument = |pattern: &String| {
-        if is_pattern(pattern) {
-            pattern.clone()
-        } else {
-            format!("--roots {pattern}")
-        }
-    };
-    let arguments: Vec<String> = patterns.iter().map(argument).collect();
-    arguments.join(" ")
-}
 
 /// Whether a package has `$settings`, or has both regular fields and providers or Terraform code.
 fn looks_like_root(root: &Root) -> bool {
@@ -82,27 +63,44 @@ pub struct CodeDirectory {
 /// Finds the roots that the patterns match. An argument without `...` names one root.
 pub(super) fn find(
     base: &Loader,
-    patterns: &[String],
+    patterns: &RootPatterns,
     task: RepositoryTask,
     parallelism: usize,
 ) -> Result<FoundRoots, Error> {
     let mut found = FoundRoots::default();
-    let mut names = BTreeSet::new();
-    for pattern in patterns {
-        let roots = match pattern.strip_suffix(WILDCARD) {
-            Some(top) if is_pattern(pattern) => {
-                let top = base.directory().join(top);
-                roots_below(base, &top, task, parallelism, &mut found.left_out)?
-            }
-            _ => vec![root_at(base, &base.directory().join(pattern))?],
+    let mut roots: BTreeMap<String, RepositoryRoot> = BTreeMap::new();
+    for pattern in &patterns.included {
+        let matched = if pattern.is_recursive {
+            roots_below(
+                base,
+                &pattern.directory,
+                task,
+                parallelism,
+                &mut found.left_out,
+            )?
+        } else {
+            vec![root_at(base, &pattern.directory)?]
         };
-        if roots.is_empty() {
-            return Err(no_roots(pattern));
+        if matched.is_empty() {
+            return Err(no_roots(&pattern.text));
         }
-        let new = roots
-            .into_iter()
-            .filter(|root| names.insert(root.name.clone()));
-        found.roots.extend(new);
+        for root in matched {
+            roots.entry(root.name.clone()).or_insert(root).is_named |= !pattern.is_recursive;
+        }
+    }
+
+    // Modules are told from roots before this, so that an exclusion cannot turn one into a root.
+    for (name, root) in roots {
+        if patterns.excludes(root.loader.directory()) {
+            found
+                .left_out
+                .push(LeftOutRoot::new(name, LeftOutReason::Excluded));
+        } else {
+            found.roots.push(root);
+        }
+    }
+    if found.roots.is_empty() {
+        return Err(no_roots(&patterns.arguments));
     }
     Ok(found)
 }
@@ -179,7 +177,7 @@ fn roots_below(
             left_out.push(LeftOutRoot::new(code.name, LeftOutReason::Module));
         }
     }
-    if matches!(task, RepositoryTask::Init | RepositoryTask::Link) {
+    if task.covers_all_stages() {
         return Ok(roots);
     }
 
@@ -239,14 +237,11 @@ fn classify(
 
 /// The directories in and below `top` that have code.
 pub(super) fn directories_with_code(top: &Path) -> Result<Vec<PathBuf>, Error> {
-    directories_where(top, |directory| {
-        has_file(directory, has_package_file_name) || is_project(directory) || is_unit(directory)
-    })
+    directories_where(top, has_code)
 }
 
-fn has_file(directory: &Path, is_wanted: fn(&Path) -> bool) -> bool {
-    let mut entries = directory.read_dir().into_iter().flatten().flatten();
-    entries.any(|entry| is_wanted(&entry.path()) && !entry.path().is_dir())
+pub(super) fn has_code(directory: &Path) -> bool {
+    has_file(directory, has_package_file_name) || is_project(directory) || is_unit(directory)
 }
 
 /// Whether a directory, or its folder for tests, has a file with tests in CUE or in HCL.
@@ -256,39 +251,6 @@ fn has_tests(directory: &Path) -> bool {
         name.ends_with("_test.cue") || name.contains(".tftest.") || name.contains(".tofutest.")
     };
     has_file(directory, is_test) || has_file(&directory.join(TESTS), is_test)
-}
-
-/// The directories in and below `top` that are wanted. Links are not followed.
-fn directories_where(top: &Path, is_wanted: fn(&Path) -> bool) -> Result<Vec<PathBuf>, Error> {
-    let mut found = Vec::new();
-    let mut open = vec![top.to_owned()];
-    let mut visited = 0;
-    while let Some(directory) = open.pop() {
-        visited += 1;
-        if visited > MOST_DIRECTORIES {
-            let summary = format!("the pattern covers more than {MOST_DIRECTORIES} directories");
-            return Err(Error::message("roots.limit", summary));
-        }
-
-        let unreadable = |error| Error::file("read", &directory, &error);
-        for entry in directory.read_dir().map_err(unreadable)? {
-            let entry = entry.map_err(unreadable)?;
-            let is_directory = entry.file_type().map_err(unreadable)?.is_dir();
-            if is_directory && !is_skipped(&entry.file_name().to_string_lossy()) {
-                open.push(entry.path());
-            }
-        }
-        if is_wanted(&directory) {
-            found.push(directory);
-        }
-    }
-    found.sort();
-    Ok(found)
-}
-
-/// Whether patterns skip directories with this name, as those of `cue` and `go` do.
-fn is_skipped(name: &str) -> bool {
-    name.starts_with(['.', '_']) || matches!(name, "cue.mod" | "testdata")
 }
 
 impl CodeDirectory {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use pravo_model::settings::RootSettings;
 use pravo_model::specification::Kind;
 use pravo_model::state::StateStore as _;
 use pravo_model::{Value, json};
@@ -10,12 +11,14 @@ use pravo_terraform::remote_state::TYPE_NAME;
 use pravo_terraform::tree::is_project;
 
 use super::RepositoryTask;
+use super::remembered::RememberedRoot;
 use crate::loader::backend::binding::BackendBinding;
 use crate::loader::backend::{backend_of, declared};
 use crate::loader::context::RootContext;
 use crate::loader::publishers::StateIdentity;
 use crate::providers::builtin::remote_state::schema;
 use crate::root::UnlinkedRoot;
+use crate::root::moved_from::{DeclaredMove, declared_moves};
 use crate::root::remote_state::{selected_state, selects_known_state};
 use crate::trust::Guard;
 use crate::{Error, LoadedRoot, Loader};
@@ -29,6 +32,10 @@ pub(super) struct RootInspection {
     pub(super) is_unidentified: bool,
     pub(super) reads: BTreeSet<StateIdentity>,
     pub(super) has_outputs: bool,
+    /// Whether it has `$settings.removed`.
+    pub(super) is_removed: bool,
+    pub(super) moved_from: Vec<DeclaredMove>,
+    pub(super) remembered: Option<RememberedRoot>,
     /// Why the root cannot be loaded. `reads` is then incomplete.
     pub(super) problem: Option<Error>,
 }
@@ -77,9 +84,9 @@ fn inspect_valid_root(loader: &Loader, task: RepositoryTask) -> Result<RootInspe
     // the dependencies that the objects still have, although the code has lost them.
     let declared = declared_data_sources(&loaded);
     let mut configs = declared.configs;
-    if task == RepositoryTask::Destroy {
+    if task == RepositoryTask::Destroy || settings.removal.is_some() {
         configs.extend(recorded_data_sources(loader)?);
-    } else if !declared.is_complete {
+    } else if declared.has_computed_state || declared.error.is_some() {
         // The plan reports a state that cannot be read.
         configs.extend(recorded_data_sources(loader).unwrap_or_default());
     }
@@ -88,14 +95,21 @@ fn inspect_valid_root(loader: &Loader, task: RepositoryTask) -> Result<RootInspe
         .map(|config| selected_state(&loader.context, config));
     reads.extend(selected.flatten());
 
-    let project = loaded.root().project();
+    let root = loaded.root();
     Ok(RootInspection {
         owns,
         reads,
-        has_outputs: settings.publishes
-            || project.is_some_and(|tree| !tree.module.outputs.is_empty()),
+        has_outputs: has_outputs(root, settings),
+        is_removed: task == RepositoryTask::Change && settings.removal.is_some(),
+        moved_from: declared_moves(loader, root, settings)?,
+        remembered: RememberedRoot::of(loader, root, &settings.state),
         ..RootInspection::default()
     })
+}
+
+pub(super) fn has_outputs(root: &Root, settings: &RootSettings) -> bool {
+    let project = root.project();
+    settings.publishes || project.is_some_and(|tree| !tree.module.outputs.is_empty())
 }
 
 /// The states that a root owns, which can be told without loading the root.
@@ -111,8 +125,16 @@ pub(super) fn owned_states(loader: &Loader) -> Result<Vec<StateIdentity>, Error>
 
 /// The state that Terraform would use for a project, whether or not pravo keeps it current.
 fn terraform_state(loader: &Loader, root: &Root) -> Option<StateIdentity> {
+    terraform_state_in(loader, root, root.workspace())
+}
+
+pub(super) fn terraform_state_in(
+    loader: &Loader,
+    root: &Root,
+    workspace: &str,
+) -> Option<StateIdentity> {
     root.project()?;
-    let identity = |backend| StateIdentity::of_backend(&loader.context, &backend, root.workspace());
+    let identity = |backend| StateIdentity::of_backend(&loader.context, &backend, workspace);
 
     // A pull request could have committed the settings of `terraform init`.
     let initialised = if loader.trust().is_reviewed() {
@@ -133,18 +155,18 @@ fn terraform_state(loader: &Loader, root: &Root) -> Option<StateIdentity> {
 }
 
 /// The `terraform_remote_state` blocks in a root's code.
-struct DeclaredDataSources {
+#[derive(Default)]
+pub(super) struct DeclaredDataSources {
     /// The configurations of the blocks whose state is known without a plan.
-    configs: Vec<Value>,
-    /// Whether `configs` covers all blocks.
-    is_complete: bool,
+    pub(super) configs: Vec<Value>,
+    /// Whether there is any other block.
+    pub(super) has_computed_state: bool,
+    /// Why the evaluation has ended early, and may have missed a block. The plan reports that.
+    pub(super) error: Option<Error>,
 }
 
-fn declared_data_sources(loaded: &LoadedRoot) -> DeclaredDataSources {
-    let mut found = DeclaredDataSources {
-        configs: Vec::new(),
-        is_complete: true,
-    };
+pub(super) fn declared_data_sources(loaded: &LoadedRoot) -> DeclaredDataSources {
+    let mut found = DeclaredDataSources::default();
     // A root that never names the type does not have to be evaluated.
     let mut sources = loaded.sources().iter();
     if !sources.any(|(_, source)| source.text().contains(TYPE_NAME)) {
@@ -158,11 +180,10 @@ fn declared_data_sources(loaded: &LoadedRoot) -> DeclaredDataSources {
         if selects_known_state(&body.config) {
             found.configs.push(body.config);
         } else {
-            found.is_complete = false;
+            found.has_computed_state = true;
         }
     });
-    // The plan reports the errors.
-    found.is_complete &= evaluated.is_ok();
+    found.error = evaluated.err().map(Error::from);
     found
 }
 

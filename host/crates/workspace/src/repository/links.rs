@@ -3,6 +3,9 @@
 //! Most links are known from the code. But `terraform_remote_state` can compute its state from a
 //! data source, so every read during a plan is matched as well. A root that reads a publisher too
 //! early gets an error, and another turn once that publisher is done.
+//!
+//! A root with `$settings.removed` goes before its publishers, as in a destroy, so that its objects are
+//! gone before those that they depend on.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -22,6 +25,10 @@ pub(super) struct RootLinks {
     owners: BTreeMap<StateIdentity, usize>,
     /// The roots whose errors hide which states they own.
     unidentified: Vec<usize>,
+    /// The roots with `$settings.removed`.
+    removed: BTreeSet<usize>,
+    /// The unsynced projects that `--since` leaves out, by the states that Terraform would use.
+    pub(super) unaffected: OnceLock<BTreeMap<StateIdentity, Loader>>,
     /// The roots without stages that a run in a stage only reads, by the states that they own.
     pub(super) left_out: OnceLock<BTreeMap<StateIdentity, (String, Loader)>>,
     current: Mutex<CurrentLinks>,
@@ -32,6 +39,8 @@ pub(super) struct RootLinks {
 struct CurrentLinks {
     /// The publishers of each root that has any.
     publishers: BTreeMap<usize, BTreeSet<usize>>,
+    /// For each publisher, the removed roots that read it. They are not in `publishers`.
+    removed_readers: BTreeMap<usize, BTreeSet<usize>>,
     /// Where to get the outputs of each root that has had its turn.
     outputs: BTreeMap<usize, OutputSource>,
     /// The roots that have tried to read a publisher before that publisher had its turn.
@@ -57,6 +66,8 @@ impl RootLinks {
             loaders: roots.iter().map(|root| root.loader.clone()).collect(),
             owners: BTreeMap::new(),
             unidentified: Vec::new(),
+            removed: BTreeSet::new(),
+            unaffected: OnceLock::new(),
             left_out: OnceLock::new(),
             current: Mutex::default(),
         };
@@ -68,6 +79,9 @@ impl RootLinks {
             }
             if inspection.is_unidentified {
                 links.unidentified.push(root);
+            }
+            if inspection.is_removed {
+                links.removed.insert(root);
             }
         }
 
@@ -100,8 +114,46 @@ impl RootLinks {
 
     pub(super) fn add(&self, reader: usize, publishers: impl IntoIterator<Item = usize>) {
         let mut current = self.current();
-        let known = current.publishers.entry(reader).or_default();
-        known.extend(publishers);
+        if !self.removed.contains(&reader) {
+            let known = current.publishers.entry(reader).or_default();
+            known.extend(publishers);
+            return;
+        }
+        for publisher in publishers {
+            let readers = current.removed_readers.entry(publisher).or_default();
+            readers.insert(reader);
+        }
+    }
+
+    /// The roots that are applied before `root`.
+    pub(super) fn predecessors_of(&self, root: usize) -> BTreeSet<usize> {
+        let mut predecessors = self.publishers_of(root);
+        predecessors.extend(
+            self.current()
+                .removed_readers
+                .get(&root)
+                .into_iter()
+                .flatten(),
+        );
+        predecessors
+    }
+
+    /// The loader of the root that owns a state, if that root is in the run or is a shared one.
+    pub(super) fn owner_of(&self, state: &StateIdentity) -> Option<&Loader> {
+        match self.owners.get(state) {
+            Some(owner) => self.loaders.get(*owner),
+            None => Some(&self.left_out.get()?.get(state)?.1),
+        }
+    }
+
+    /// Fails if a root that stays reads one that is removed.
+    pub(super) fn check_removed_roots(&self) -> Result<(), Error> {
+        for removed in &self.removed {
+            if let Some(reader) = self.dependents_of(*removed).first() {
+                return Err(still_read(self.name(*removed), self.name(*reader)));
+            }
+        }
+        Ok(())
     }
 
     pub(super) fn publishers_of(&self, root: usize) -> BTreeSet<usize> {
@@ -126,7 +178,7 @@ impl RootLinks {
         let mut remaining: BTreeSet<usize> = (0..self.names.len()).collect();
         let mut order = Vec::new();
         while let Some(first) = remaining.first().copied() {
-            let is_free = |root: &usize| self.publishers_of(*root).is_disjoint(&remaining);
+            let is_free = |root: &usize| self.predecessors_of(*root).is_disjoint(&remaining);
             let Some(next) = remaining.iter().copied().find(is_free) else {
                 return Err(self.cycle_error(first, &remaining));
             };
@@ -143,7 +195,7 @@ impl RootLinks {
         let mut root = start;
         while !path.contains(&root) {
             path.push(root);
-            let publishers = self.publishers_of(root);
+            let publishers = self.predecessors_of(root);
             root = *publishers.intersection(remaining).next().unwrap_or(&root);
         }
 
@@ -215,6 +267,14 @@ impl RootLinks {
     }
 }
 
+/// The error for a removed root whose outputs `reader` still needs.
+pub(super) fn still_read(removed: &str, reader: &str) -> Error {
+    let summary = format!("the root {removed} has $settings.removed, but {reader} still reads it");
+    Error::of(Diagnostic::error("roots.removed", summary).with_help(format!(
+        "first change {reader} so that it does not read {removed}, and apply that in every stage"
+    )))
+}
+
 struct PublishersOfRoot {
     links: Arc<RootLinks>,
     reader: usize,
@@ -233,7 +293,11 @@ impl Publishers for PublishersOfRoot {
         let mut current = links.current();
         let mut found = None;
         for owner in owners {
-            let Some(source) = current.outputs.get(&owner).cloned() else {
+            let mut source = current.outputs.get(&owner).cloned();
+            if links.removed.contains(&self.reader) {
+                source = Some(OutputSource::Stored);
+            }
+            let Some(source) = source else {
                 current.early_readers.insert(self.reader);
                 let summary = format!("the root {} has to come first", links.name(owner));
                 return Err(Error::message("roots.order", summary));
@@ -250,8 +314,8 @@ impl Publishers for PublishersOfRoot {
                 RootLinks::stored_project_outputs(links.loaders.get(owner))
             }
             (None, StateIdentity::Terraform(_)) => {
-                let owner = links.left_out.get().and_then(|owners| owners.get(state));
-                RootLinks::stored_project_outputs(owner.map(|(_, loader)| loader))
+                let unaffected = links.unaffected.get().and_then(|owners| owners.get(state));
+                RootLinks::stored_project_outputs(links.owner_of(state).or(unaffected))
             }
             (_, StateIdentity::Pravo(_)) => Ok(None),
         }

@@ -6,7 +6,11 @@
 //!
 //! | Question | Module |
 //! |---|---|
+//! | Which directories does an argument stand for? | `patterns` |
 //! | Which directories are roots? | `discovery` |
+//! | Which roots can a branch affect? | `since`, and `footprint` for the files of one root |
+//! | Which roots were deleted too early? | `deleted`, and `remembered` for what the states store |
+//! | How do records move between roots? | `moves` |
 //! | Which roots are in the run's stage? | `selection` |
 //! | What does a plan say about its stage and the roots that are left out? | `scope` |
 //! | Which states does a root own, and which does it read? | `inspection` |
@@ -22,34 +26,46 @@
 
 mod applying;
 mod checking;
+mod deleted;
 mod discovery;
+mod footprint;
 mod holding;
 mod inspection;
 mod links;
 mod locking;
+mod moves;
 mod objects;
+mod patterns;
 mod planning;
+mod remembered;
 mod saved;
 mod schedule;
 mod scope;
 mod selection;
+mod since;
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, OnceLock};
 
 use async_trait::async_trait;
 use pravo_diag::Diagnostic;
 
 pub use self::applying::{RootOutcome, RootResult, Unreviewed};
-pub use self::discovery::{CodeDirectory, find_code, is_pattern, pattern_arguments};
+pub use self::deleted::DeletedRoot;
+pub use self::discovery::{CodeDirectory, find_code};
 use self::inspection::{RootInspection, inspect};
 use self::links::RootLinks;
+pub use self::moves::RootMove;
+use self::patterns::RootPatterns;
+pub use self::patterns::{is_pattern, pattern_arguments};
 pub use self::planning::{PlanKeeping, RepositoryPlan, RootReview, RootStatus};
 use self::schedule::{RunOrder, TurnOutcome, in_parallel, wait_for};
 pub use self::scope::{LeftOutReason, RunScope};
 pub(crate) use self::scope::{LeftOutRoot, RunStage};
 use crate::loader::publishers::{SelectedRoot, StateIdentity};
 use crate::parameters::stages::StageOption;
+use crate::root::moved_from::DeclaredMove;
 use crate::{Applied, CheckedPlan, Error, Interrupt, Loader};
 
 /// The roots that a command runs in.
@@ -60,6 +76,16 @@ pub struct Repository {
     locks: Mutex<locking::RootLocks>,
     /// The objects of the roots that have had their turn in the current phase of the command.
     objects: Mutex<Vec<objects::ObjectsOfRoot>>,
+    moves: Mutex<moves::PendingMoves>,
+    memory: Mutex<deleted::RootMemory>,
+    /// The directories that use `$settings.moved_from`, once a plan has needed them.
+    declaring_moves: Arc<OnceLock<Vec<PathBuf>>>,
+    /// The loader of the directory in which the command runs.
+    base: Loader,
+    /// A saved plan has none.
+    patterns: RootPatterns,
+    /// Set for a run with `--since`.
+    branch: Option<since::BranchFacts>,
     task: RepositoryTask,
     /// How many roots may be open at the same time.
     parallelism: usize,
@@ -69,6 +95,7 @@ pub struct Repository {
     arguments: Option<String>,
 }
 
+#[derive(Clone)]
 struct RepositoryRoot {
     /// The path from the directory in which the command runs.
     name: String,
@@ -78,6 +105,15 @@ struct RepositoryRoot {
     has_outputs: bool,
     /// The states that the root's code reads.
     reads: BTreeSet<StateIdentity>,
+    /// Whether the command names this very directory, and not only one above it.
+    is_named: bool,
+    /// Whether `--since` plans the root only if an output that it reads changes.
+    is_mere_reader: bool,
+    /// Whether it has `$settings.removed`.
+    is_removed: bool,
+    moved_from: Vec<DeclaredMove>,
+    /// What the states of the other roots store about this root.
+    remembered: Option<remembered::RememberedRoot>,
 }
 
 /// What the roots are needed for.
@@ -85,12 +121,25 @@ struct RepositoryRoot {
 pub enum RepositoryTask {
     /// The providers may be missing, so the roots are not evaluated and have no order.
     Init,
+    /// Only the states are read, in all stages, so the providers may be missing too.
+    ReadStates,
     /// Only the links between the roots are checked, in all stages.
     Link,
-    /// Like `Change`, and the chosen stage is added to the projects that are not shared.
+    /// Like `Change`, and the chosen stage is added to the roots that have stages or are named.
     CreateStates,
     Change,
     Destroy,
+}
+
+impl RepositoryTask {
+    /// Whether the task changes no state, and so is not limited to the roots of one stage.
+    fn covers_all_stages(self) -> bool {
+        matches!(self, Self::Init | Self::ReadStates | Self::Link)
+    }
+
+    fn evaluates_roots(self) -> bool {
+        !matches!(self, Self::Init | Self::ReadStates)
+    }
 }
 
 /// Shows the plans of the roots. The methods are called from several threads.
@@ -118,6 +167,9 @@ pub trait ApplyObserver: Sync {
     /// Shows a plan that goes beyond the review, and returns whether to apply it.
     async fn approve(&self, root: &str, reason: &Unreviewed, plan: &CheckedPlan) -> bool;
 
+    /// Receives a move between two roots once both states have it.
+    fn moved(&self, made: &RootMove);
+
     /// Receives the result of a root's apply, or the reason why it has not started.
     fn applied(&self, root: &str, result: Result<&Applied, &Error>);
 }
@@ -125,7 +177,8 @@ pub trait ApplyObserver: Sync {
 impl Repository {
     /// Finds the roots that `patterns` match, starting at the directory of `base`, and keeps those
     /// of one stage. If `base` is [without a stage](Loader::without_stage), it keeps those that have
-    /// none.
+    /// none. With `since`, it keeps only the roots that the changes since the merge base with that
+    /// Git reference can affect.
     ///
     /// # Errors
     /// If there are none, if none has a variable or the stage that was given, if the stage is not
@@ -134,16 +187,27 @@ impl Repository {
     pub fn find(
         base: &Loader,
         patterns: &[String],
+        since: Option<&str>,
         task: RepositoryTask,
         parallelism: usize,
     ) -> Result<Self, Error> {
-        let found = discovery::find(base, patterns, task, parallelism)?;
+        let patterns = RootPatterns::parse(base.directory(), patterns);
+        let found = discovery::find(base, &patterns, task, parallelism)?;
         let mut scope = RunScope {
-            stage: None,
             left_out: found.left_out,
-            pattern: pattern_arguments(patterns),
+            pattern: patterns.arguments.clone(),
+            ..RunScope::default()
         };
-        let roots = selection::select(base, found.roots, &mut scope, task, parallelism)?;
+
+        let mut roots = found.roots;
+        let mut branch = None;
+        if let Some(reference) = since {
+            let (affected, facts) =
+                since::narrow(base, reference, roots, &mut scope, task, parallelism)?;
+            roots = affected;
+            branch = Some(facts);
+        }
+        let roots = selection::select(base, roots, &mut scope, task, parallelism)?;
         scope
             .left_out
             .sort_by(|one, other| one.root.cmp(&other.root));
@@ -153,7 +217,14 @@ impl Repository {
             StageOption::Ignored => format!("{} --no-stage", scope.pattern),
             _ => scope.pattern.clone(),
         });
+        if let Some(branch) = &branch {
+            let unaffected = &repository.links.unaffected;
+            unaffected.get_or_init(|| branch.unsynced_projects.clone());
+        }
+        repository.patterns = patterns;
+        repository.branch = branch;
         repository.set_scope(base, scope)?;
+        repository.check_readers_in_stages()?;
         Ok(repository)
     }
 
@@ -165,23 +236,40 @@ impl Repository {
         parallelism: usize,
     ) -> Result<Self, Error> {
         roots.sort_by(|one, other| one.name.cmp(&other.name));
-        let inspections = in_parallel(&roots, parallelism, |root| match task {
-            RepositoryTask::Init => RootInspection::of_uninstalled(&root.loader.context),
-            _ => inspect(&root.loader, task),
+        let inspections = in_parallel(&roots, parallelism, |root| {
+            if !task.evaluates_roots() {
+                return RootInspection::of_uninstalled(&root.loader.context);
+            }
+            let mut inspection = inspect(&root.loader, task);
+            // `--since` has found these reads even if the root has errors. Those errors must not
+            // hold up other roots while the root itself is not needed.
+            inspection.reads.extend(root.reads.iter().cloned());
+            inspection.is_unidentified &= !root.is_mere_reader;
+            inspection
         })?;
         let links = RootLinks::new(&roots, &inspections)?;
+        links.check_removed_roots()?;
         links.order()?;
 
         for (root, inspection) in roots.iter_mut().zip(inspections) {
             root.problem = root.problem.take().or(inspection.problem);
             root.has_outputs = inspection.has_outputs;
             root.reads = inspection.reads;
+            root.is_removed = inspection.is_removed;
+            root.moved_from = inspection.moved_from;
+            root.remembered = inspection.remembered;
         }
         Ok(Self {
             roots,
             links: Arc::new(links),
             locks: Mutex::default(),
             objects: Mutex::default(),
+            moves: Mutex::default(),
+            memory: Mutex::default(),
+            declaring_moves: Arc::default(),
+            base: base.clone(),
+            patterns: RootPatterns::default(),
+            branch: None,
             task,
             parallelism,
             interrupt: base.services.interrupt.clone(),
@@ -200,6 +288,17 @@ impl Repository {
     pub fn root_stages(&self) -> impl Iterator<Item = (&str, Option<String>)> {
         let roots = self.roots.iter();
         roots.map(|root| (root.name.as_str(), root.loader.requested_stage()))
+    }
+
+    /// The name of each root, with the names of the roots that it reads.
+    pub fn dependencies(&self) -> impl Iterator<Item = (&str, Vec<String>)> {
+        let roots = self.roots.iter().enumerate();
+        roots.map(|(index, root)| {
+            (
+                root.name.as_str(),
+                self.names(self.links.publishers_of(index)),
+            )
+        })
     }
 
     /// The name and the loader of each root, sorted by name, for a caller that works through them
@@ -235,6 +334,8 @@ impl Repository {
         }
         let mut loader = root.loader.clone();
         loader.pattern.publishers = Some(self.links.publishers_for(index));
+        loader.pattern.moves = self.pending_moves().assumption_for(index)?;
+        loader.pattern.declaring_moves = Some(Arc::clone(&self.declaring_moves));
 
         let only_this_root = || pattern_arguments(std::slice::from_ref(&root.name));
         loader.pattern.selected_as = Some(SelectedRoot {
@@ -280,6 +381,11 @@ impl RepositoryRoot {
             problem: None,
             has_outputs: false,
             reads: BTreeSet::new(),
+            is_named: false,
+            is_mere_reader: false,
+            is_removed: false,
+            moved_from: Vec::new(),
+            remembered: None,
         }
     }
 }

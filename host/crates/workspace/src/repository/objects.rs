@@ -11,12 +11,12 @@ use pravo_diag::{AdvisedCommand, Diagnostic, Flag, SourceMap, Subcommand, messag
 use pravo_engine::{ObjectClaim, ObjectConflict, Plan, RootObjects};
 use pravo_model::Address;
 use pravo_model::plan::Action;
-use pravo_specification::Root;
 
 use super::schedule::in_parallel;
 use super::{LeftOutReason, Repository, RepositoryTask, RootReview, RootStatus};
 use crate::base::reporter::LogReporter;
 use crate::per_root::share::parse_leniently;
+use crate::run::plan::moves_between_roots::declares;
 use crate::run::plan::provenance::relative_to;
 use crate::{Error, Loader, Workspace};
 
@@ -104,7 +104,12 @@ impl ObjectsOfRoot {
                 &other.directory,
                 other.stage.as_deref(),
             );
-            message!("to keep the object, move its record with {}", move_record)
+            message!(
+                "to keep the object, name it in $settings.moved_from in {}, or move its record \
+                 with {}",
+                other.name,
+                move_record
+            )
         } else {
             let forget = Subcommand::StateRm.with_word(address(&conflict.deleted));
             message!(
@@ -217,6 +222,10 @@ impl Repository {
         // An earlier run may have applied the new root. Only a plan that deletes pays for these reads.
         let mut others = self.roots_with_lasting_records();
         others.retain(|name, _| {
+            // `--since` does not open a reader that it has found to be unaffected.
+            if self.index_of(name).is_some() && reviews.iter().all(|one| one.name != *name) {
+                return false;
+            }
             let mut deleting = planned.iter().filter(|root| root.name != *name);
             deleting.any(|root| root.objects.identified_deletions().next().is_some())
         });
@@ -366,18 +375,6 @@ fn may_be_applied(root: &ObjectsOfRoot, reviews: &[RootReview]) -> bool {
     reviews.iter().any(|review| {
         let is_refused = review.status == RootStatus::Failed && review.plan.is_none();
         review.name == root.name && !is_refused && review.held_back_for.is_empty()
-    })
-}
-
-/// Whether the files of a root or of its modules name a resource type, in HCL or in CUE.
-fn declares(code: &Root, type_name: &str) -> bool {
-    let label = format!("resource \"{type_name}\"");
-    let selector = format!("#Resource.{type_name}");
-    code.sources().iter().any(|(_, source)| {
-        let text = source.text();
-        let mut after_selectors = text.split(&selector).skip(1);
-        let continues_name = |c: char| c.is_alphanumeric() || c == '_';
-        text.contains(&label) || after_selectors.any(|rest| !rest.starts_with(continues_name))
     })
 }
 

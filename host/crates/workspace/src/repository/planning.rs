@@ -1,19 +1,23 @@
 //! Plans all roots for one review. Each dependent gets the outputs that its publishers will have.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use pravo_diag::{Diagnostic, codes};
 use pravo_engine::ConfirmedAccounts;
 use pravo_engine::Plan;
 use pravo_model::plan::Summary;
+use pravo_state::ReusedRead;
 use serde::{Deserialize, Serialize};
 
 use super::holding::OutputEffect;
 use super::links::OutputSource;
 use super::schedule::{TurnOutcome, wait_for};
-use super::{PlanObserver, Repository, RepositoryRoot, RepositoryTask, RunScope};
+use super::{
+    LeftOutReason, LeftOutRoot, PlanObserver, Repository, RepositoryRoot, RepositoryTask, RootMove,
+    RunScope,
+};
 use crate::loader::publishers::RootOutputs;
 use crate::run::plan::PlanUse;
 use crate::run::saved::EncodedPlan;
@@ -56,6 +60,21 @@ pub struct RootReview {
     pub changed_outputs: usize,
     /// How many resources its plan holds back.
     pub held_back: usize,
+    /// The records that move to or from the root before its plan is applied.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub moves: Vec<RootMove>,
+    /// Whether the root has read a file of `--stage-file`.
+    #[serde(default)]
+    pub has_stage_file: bool,
+    /// Whether the root has `$settings.removed`.
+    #[serde(default)]
+    pub is_removed: bool,
+    /// Whether the root has no code any longer. Its status is then `Failed`.
+    #[serde(skip)]
+    pub is_deleted: bool,
+    /// Whether `--since` has not opened the root, because no output that it reads changes.
+    #[serde(skip)]
+    pub(super) is_unaffected: bool,
     /// The roots without a plan because of which an apply leaves this root alone. A plan that has
     /// such roots is never saved.
     #[serde(skip)]
@@ -117,6 +136,16 @@ struct PlanRequest<'a> {
     keeping: PlanKeeping,
     observer: &'a dyn PlanObserver,
     accounts: ConfirmedAccounts,
+    /// The roots whose plans change an output.
+    changing_outputs: Mutex<BTreeSet<usize>>,
+}
+
+impl PlanRequest<'_> {
+    fn changing_outputs(&self) -> MutexGuard<'_, BTreeSet<usize>> {
+        self.changing_outputs
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+    }
 }
 
 impl Repository {
@@ -132,15 +161,19 @@ impl Repository {
         observer: &dyn PlanObserver,
     ) -> Result<RepositoryPlan, Error> {
         self.begin_phase();
+        self.assume_moves();
         let request = PlanRequest {
             options,
             keeping,
             observer,
             accounts: ConfirmedAccounts::default(),
+            changing_outputs: Mutex::default(),
         };
         let mut reviews = self.run_in_order(self.run_order(), |index, root| {
             self.plan_root(index, root, &request)
         })?;
+
+        self.links.check_removed_roots()?;
 
         // The order puts the reasons for a root's status before that root.
         let mut statuses = BTreeMap::new();
@@ -156,9 +189,29 @@ impl Repository {
         } else if self.task == RepositoryTask::Change && self.interrupt.level() == 0 {
             self.hold_back_publishers(&mut roots);
         }
+
+        let mut scope = self.scope_of_plan(&roots);
+        for unaffected in roots.extract_if(.., |review| review.is_unaffected) {
+            let left_out = LeftOutRoot::new(unaffected.name, LeftOutReason::Unaffected);
+            scope.left_out.push(left_out);
+        }
+        scope
+            .left_out
+            .sort_by(|one, other| one.root.cmp(&other.root));
         self.check_deletions(&roots)?;
+
+        for deleted in self.deleted_roots()? {
+            let review = RootReview {
+                name: deleted.name,
+                status: RootStatus::Failed,
+                is_deleted: true,
+                ..RootReview::default()
+            };
+            observer.planned(&review, Err(&deleted.error));
+            roots.push(review);
+        }
         Ok(RepositoryPlan {
-            scope: self.scope_of_plan(&roots),
+            scope,
             roots,
             is_destroy: self.task == RepositoryTask::Destroy,
             options: options.clone(),
@@ -186,6 +239,16 @@ impl Repository {
         root: &RepositoryRoot,
         request: &PlanRequest<'_>,
     ) -> TurnOutcome<RootReview> {
+        let publishers = self.links.publishers_of(index);
+        if root.is_mere_reader && publishers.is_disjoint(&request.changing_outputs()) {
+            self.links.share_outputs(index, OutputSource::Stored);
+            return TurnOutcome::Passed(RootReview {
+                status: RootStatus::Unchanged,
+                is_unaffected: true,
+                ..self.new_review(index)
+            });
+        }
+
         let possible_dependents = self.possible_dependents(root);
         if !possible_dependents.is_empty() {
             return TurnOutcome::Stopped(RootReview {
@@ -200,11 +263,13 @@ impl Repository {
         }
 
         let mut review = self.new_review(index);
-        let kept = planned.and_then(|(workspace, plan)| {
+        let kept = planned.and_then(|(workspace, plan, _reused)| {
             review.plan = keep(&workspace, &plan, request.keeping)?;
             self.note_objects(&root.name, &workspace, plan.inner())?;
+            self.note_remembered_roots(&workspace.command_loader, &*workspace.view()?)?;
             if request.keeping == PlanKeeping::Apply {
-                review.has_something_to_record = workspace.has_something_to_record(plan.inner())?;
+                review.has_something_to_record =
+                    self.has_something_to_record(&workspace, plan.inner())?;
             }
             Ok((planned_outputs(&workspace, plan.inner()), plan))
         });
@@ -218,10 +283,17 @@ impl Repository {
         };
         review.set_plan(&plan);
         request.observer.planned(&review, Ok(&plan));
+        if review.changed_outputs > 0 {
+            request.changing_outputs().insert(index);
+        }
 
         match outputs {
             _ if review.status == RootStatus::Failed => TurnOutcome::Stopped(review),
             _ if self.task == RepositoryTask::Destroy => TurnOutcome::Passed(review),
+            _ if root.is_removed => {
+                self.links.share_outputs(index, OutputSource::Stored);
+                TurnOutcome::Passed(review)
+            }
             Some(outputs) => {
                 let source = OutputSource::Planned(Arc::new(outputs));
                 self.links.share_outputs(index, source);
@@ -231,12 +303,13 @@ impl Repository {
         }
     }
 
+    /// The state is read only once for as long as the caller keeps the [`ReusedRead`].
     async fn open_and_plan(
         &self,
         index: usize,
         root: &RepositoryRoot,
         request: &PlanRequest<'_>,
-    ) -> Result<(Workspace, CheckedPlan), Error> {
+    ) -> Result<(Workspace, CheckedPlan, ReusedRead), Error> {
         let mut loader = request.observer.connect(&root.name, self.loader_of(index)?);
         loader.pattern.accounts = Some(request.accounts.clone());
         let workspace = loader.open_with(self.task == RepositoryTask::Destroy)?;
@@ -246,13 +319,31 @@ impl Repository {
             PlanKeeping::Apply => PlanUse::Apply,
             PlanKeeping::Nothing | PlanKeeping::File => PlanUse::Review,
         };
+        let reused = workspace.store.reuse_last_read();
         let plan = workspace.plan_for(intended_use, request.options).await?;
-        Ok((workspace, plan))
+        Ok((workspace, plan, reused))
     }
 
-    /// In a destroy, the roots whose errors hide whether they read the outputs of `root`.
+    /// Whether a root has to be locked and written, for its `plan` or to remember other roots.
+    pub(super) fn has_something_to_record(
+        &self,
+        workspace: &Workspace,
+        plan: &Plan,
+    ) -> Result<bool, Error> {
+        if workspace.has_something_to_record(plan)? {
+            return Ok(true);
+        }
+        let view = workspace.view()?;
+        Ok(view.last_transaction()?.is_some()
+            && self
+                .remembered_roots_update(&workspace.command_loader, &*view)?
+                .is_some())
+    }
+
+    /// If `root` is destroyed, the roots whose errors hide whether they read its outputs.
     fn possible_dependents(&self, root: &RepositoryRoot) -> Vec<String> {
-        if self.task != RepositoryTask::Destroy || !root.has_outputs || root.problem.is_some() {
+        let is_destroyed = self.task == RepositoryTask::Destroy || root.is_removed;
+        if !is_destroyed || !root.has_outputs || root.problem.is_some() {
             return Vec::new();
         }
         let unreadable = self.roots.iter().filter(|other| other.problem.is_some());
@@ -270,8 +361,12 @@ impl Repository {
                 known_after_apply.insert(name, unknown);
             }
         }
+
+        let name = self.names([index]).concat();
         RootReview {
-            name: self.names([index]).concat(),
+            moves: self.pending_moves().of_root(&name),
+            is_removed: self.roots.get(index).is_some_and(|root| root.is_removed),
+            name,
             publishers: self.names(publishers),
             known_after_apply,
             ..RootReview::default()
@@ -317,9 +412,12 @@ impl RootReview {
         self.changed_outputs = plan.published().len() + plan.outputs().len();
         self.output_effect = OutputEffect::of(plan);
         self.held_back = checked.held_back().len();
+        self.has_stage_file = plan
+            .provenance()
+            .is_some_and(|one| !one.stage_files.is_empty());
         self.status = if checked.is_refused() || !checked.blocked().is_empty() {
             RootStatus::Failed
-        } else if checked.is_empty() && self.held_back == 0 {
+        } else if checked.is_empty() && self.held_back == 0 && self.moves.is_empty() {
             RootStatus::Unchanged
         } else {
             RootStatus::Changes

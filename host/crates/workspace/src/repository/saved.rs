@@ -194,6 +194,15 @@ impl Repository {
         plan: &RepositoryPlan,
         parallelism: usize,
     ) -> Result<Self, Error> {
+        if let Some(branch) = &plan.scope.since {
+            let reference = branch.reference.escape_debug();
+            let summary = format!("this plan covers only what has changed since {reference}");
+            return Err(Error::of(Diagnostic::error("roots.since", summary).with_help(
+                "--since is for a review; plan all roots for the apply, so that nothing pending is \
+                 missed",
+            )));
+        }
+
         // The plan's stage counts like `--stage`, and so takes precedence over the workspace that a
         // root's directory remembers. A stage that the operator names is compared further down.
         let staged = match (&plan.scope.stage, base.command_stage()?) {

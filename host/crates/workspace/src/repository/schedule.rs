@@ -43,7 +43,7 @@ impl Repository {
     /// The roots that have to pass before `root` starts.
     pub(super) fn prerequisites(&self, root: usize, order: RunOrder) -> BTreeSet<usize> {
         match order {
-            RunOrder::PublishersFirst => self.links.publishers_of(root),
+            RunOrder::PublishersFirst => self.links.predecessors_of(root),
             RunOrder::DependentsFirst => self.links.dependents_of(root),
             RunOrder::Any => BTreeSet::new(),
         }

@@ -6,10 +6,13 @@ use std::path::Path;
 use pravo_diag::Diagnostic;
 use serde::{Deserialize, Serialize};
 
-use super::inspection::owned_states;
+use super::inspection::{inspect, owned_states};
+use super::links::still_read;
+use super::remembered::RememberedRoot;
 use super::schedule::in_parallel;
 use super::selection::share_of;
 use super::{Repository, RepositoryPlan, RepositoryTask, RootReview, RootStatus};
+use crate::loader::stage_file::path_for_stage;
 use crate::root::missing_outputs::lacks_outputs_for;
 use crate::{Error, Loader};
 
@@ -22,6 +25,19 @@ pub struct RunScope {
     pub left_out: Vec<LeftOutRoot>,
     /// The arguments that match the same directories in an advised command, such as `./...`.
     pub pattern: String,
+    /// Set if the run covers only what a branch can affect.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub since: Option<ComparedBranch>,
+    /// The path that `--stage-file` names in each root, if the run has that option and a stage.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stage_file: Option<String>,
+}
+
+/// The argument of `--since`, and the commit that the checkout was compared with.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct ComparedBranch {
+    pub reference: String,
+    pub merge_base: String,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -50,6 +66,10 @@ pub enum LeftOutReason {
     Terragrunt,
     /// A module with tests that nothing in the pattern calls.
     Module,
+    /// A pattern with `!` names it.
+    Excluded,
+    /// The branch that `--since` compares has changed nothing that the root reads.
+    Unaffected,
 }
 
 impl LeftOutRoot {
@@ -74,11 +94,20 @@ impl Repository {
         let owners = in_parallel(&shared, self.parallelism, |one| {
             let loader = base.for_root_at(Path::new(&one.root)).ok()?;
             let loader = share_of(&loader).ok()?.loader;
-            Some((owned_states(&loader).ok()?, one.root.clone(), loader))
+            let state = loader.state_settings().ok()?.settings;
+            let root = loader.parse_for_settings().ok()?;
+            let remembered = RememberedRoot::of(&loader, &root, &state);
+            Some((
+                owned_states(&loader).ok()?,
+                one.root.clone(),
+                loader,
+                remembered,
+            ))
         })?;
 
         let mut by_state = BTreeMap::new();
-        for (states, name, loader) in owners.into_iter().flatten() {
+        for (states, name, loader, remembered) in owners.into_iter().flatten() {
+            self.memory().shared.extend(remembered);
             for state in states {
                 by_state.insert(state, (name.clone(), loader.clone()));
             }
@@ -90,6 +119,10 @@ impl Repository {
     /// The scope for a plan, which also says which of the left-out roots have to be applied first.
     pub(super) fn scope_of_plan(&self, reviews: &[RootReview]) -> RunScope {
         let mut scope = self.scope.clone();
+        if let (Some(template), Some(stage)) = (&self.base.parameters.stage_file, &scope.stage) {
+            let file = path_for_stage(template, &stage.name);
+            scope.stage_file = Some(file.display().to_string());
+        }
         if self.task == RepositoryTask::Destroy {
             return scope;
         }
@@ -112,6 +145,28 @@ impl Repository {
             }
         }
         scope
+    }
+
+    /// Fails if a root of any stage reads a removed root without stages. Such a reader is not part of
+    /// the run, and would lose the objects that it depends on.
+    pub(super) fn check_readers_in_stages(&self) -> Result<(), Error> {
+        if self.scope.stage.is_some() || !self.roots.iter().any(|root| root.is_removed) {
+            return Ok(());
+        }
+        let left_out = self.scope.left_out.iter();
+        for reader in left_out.filter(|one| one.reason == LeftOutReason::OtherStages) {
+            let loader = share_of(&self.base.for_root_at(Path::new(&reader.root))?)?.loader;
+            let stages = loader.for_each_stage();
+            let inspections = stages.iter().map(|one| inspect(one, RepositoryTask::Link));
+            for state in inspections.flat_map(|inspection| inspection.reads) {
+                let owner = self.links.owner_of(&state).map(Loader::directory);
+                let mut removed = self.roots.iter().filter(|root| root.is_removed);
+                if let Some(root) = removed.find(|root| Some(root.loader.directory()) == owner) {
+                    return Err(still_read(&root.name, &reader.root));
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Takes over the scope of a saved plan.

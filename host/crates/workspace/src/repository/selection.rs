@@ -13,18 +13,18 @@ use super::{LeftOutReason, LeftOutRoot, RepositoryRoot, RepositoryTask, RunScope
 use crate::base::values::some_of;
 use crate::parameters::stages::StageOption;
 use crate::parameters::workspaces::DEFAULT;
-use crate::per_root::own_stage::{OwnStage, accepts_new_workspace, is_set_by_variable};
+use crate::per_root::own_stage::{OwnStage, is_new_project, is_set_by_variable, with_new_stage};
 pub(super) use crate::per_root::share::share_of;
 use crate::per_root::share::{Share, check_variables, parse_leniently, unused_file_variables};
 use crate::{Error, Loader};
 
 /// A root that can be read, and its stage.
 struct StagedRoot {
-    name: String,
+    root: RepositoryRoot,
     share: Share,
     /// `None` if the root is in the stage that the command names, or if its stage does not matter.
     own: Option<OwnStage>,
-    /// Whether it is a project to which `state create` would add the stage.
+    /// Whether it is a project that has neither stages nor a state yet.
     is_new: bool,
 }
 
@@ -67,12 +67,13 @@ pub(super) fn select(
         selected.push(root);
     }
 
-    // A root that cannot be read may be the one that has a variable or the stage.
-    let are_all_read = selected.is_empty();
+    // A root that has not been read may be the one that has a variable or the stage.
+    let has_all_roots = scope.since.is_none();
+    let are_all_read = selected.is_empty() && has_all_roots;
     if are_all_read {
         let shares: Vec<&Share> = staged.iter().map(|root| &root.share).collect();
         check_variables(base, &shares)?;
-        if task != RepositoryTask::Init {
+        if task.evaluates_roots() {
             base.warn(&unused_file_variables(base, &shares));
         }
     }
@@ -80,7 +81,7 @@ pub(super) fn select(
     let is_named = chosen.is_some();
     let stage = match chosen {
         // `init` has to work before a stage can be added.
-        _ if matches!(task, RepositoryTask::Init | RepositoryTask::Link) => None,
+        _ if task.covers_all_stages() => None,
         Some(chosen) => accept_stage(chosen, &staged, are_all_read)?,
         None if wants_shared => None,
         None => common_stage(&staged)?,
@@ -94,7 +95,8 @@ pub(super) fn select(
     });
     let is_destroy = task == RepositoryTask::Destroy;
     for one in staged {
-        let mut root = RepositoryRoot::new(one.name, one.share.loader);
+        let mut root = one.root;
+        root.loader = one.share.loader;
         let reason = match one.own {
             None => None,
             // All roots with stages agree on the stage of a command that names none.
@@ -118,7 +120,7 @@ pub(super) fn select(
         }
     }
 
-    if wants_shared {
+    if wants_shared && has_all_roots {
         check_shared_run(&selected, scope, task)?;
     }
     scope.stage = stage.map(|StageChoice { name, by }| RunStage { name, source: by });
@@ -132,29 +134,29 @@ fn examine(
     task: RepositoryTask,
 ) -> Result<StagedRoot, Error> {
     let mut staged = StagedRoot {
-        name: root.name.clone(),
+        root: root.clone(),
         share: share_of(&root.loader)?,
         own: None,
         is_new: false,
     };
     // These tasks change no state, so they cover the roots of all stages.
-    if staged.share.has_stage || matches!(task, RepositoryTask::Init | RepositoryTask::Link) {
+    if staged.share.has_stage || task.covers_all_stages() {
         return Ok(staged);
     }
 
     let loader = &staged.share.loader;
     let parsed = parse_leniently(loader)?;
-    if task != RepositoryTask::CreateStates {
-        // This only selects the advice, so an error counts as no.
-        staged.is_new = chosen.is_some() && accepts_new_workspace(loader, &parsed).unwrap_or(false);
-    } else if let Some(chosen) = chosen
-        && accepts_new_workspace(loader, &parsed)?
+    if task == RepositoryTask::CreateStates
+        && let Some(chosen) = chosen
+        && let Some(loader) = with_new_stage(loader, &parsed, chosen, root.is_named)?
     {
-        let loader = loader.clone().with_stage(&chosen.name);
-        staged.share.loader = loader.allowing_new_workspace();
+        staged.share.loader = loader;
         staged.share.has_stage = true;
         return Ok(staged);
     }
+
+    // This only selects the advice, so an error counts as no.
+    staged.is_new = chosen.is_some() && is_new_project(loader, &parsed).unwrap_or(false);
     staged.own = Some(crate::per_root::own_stage::own_stage(loader, &parsed)?);
     Ok(staged)
 }
@@ -175,14 +177,18 @@ fn accept_stage(
     if !own_stages.any(OwnStage::has_stages) && (is_stage_variable || chosen.name == DEFAULT) {
         return Ok(None);
     }
+    Err(unknown_stage(&chosen, roots.iter().any(|root| root.is_new)))
+}
 
+/// The error for a stage that no root has.
+pub(super) fn unknown_stage(chosen: &StageChoice, has_new_root: bool) -> Error {
     let name = chosen.name.escape_debug();
     let mut help = message!(
         "check {}; {} lists the stages of a root",
         chosen.by,
         Subcommand::Stages.command().in_directory("DIR")
     );
-    if roots.iter().any(|root| root.is_new) {
+    if has_new_root {
         let create = Subcommand::StateCreate
             .with_flag(Flag::Stage)
             .with_word(&name)
@@ -193,7 +199,7 @@ fn accept_stage(
         codes::STAGE_UNKNOWN,
         format!("no root has the stage {name}"),
     );
-    Err(Error::of(error.with_help(help)))
+    Error::of(error.with_help(help))
 }
 
 /// The stage of a command that names none, on which all roots with stages have to agree. Changing
@@ -206,7 +212,7 @@ fn common_stage(roots: &[StagedRoot]) -> Result<Option<StageChoice>, Error> {
     let mut has_variable = false;
     for root in roots {
         let choice = match &root.own {
-            Some(OwnStage::Unchosen(error)) => return Err(in_root(&root.name, error.clone())),
+            Some(OwnStage::Unchosen(error)) => return Err(in_root(&root.root.name, error.clone())),
             Some(OwnStage::Named(stage)) => {
                 first.get_or_insert(stage);
                 names.insert(&stage.name);
@@ -218,7 +224,10 @@ fn common_stage(roots: &[StagedRoot]) -> Result<Option<StageChoice>, Error> {
             }
             _ => continue,
         };
-        roots_by_choice.entry(choice).or_default().push(&root.name);
+        roots_by_choice
+            .entry(choice)
+            .or_default()
+            .push(&root.root.name);
     }
 
     let summary = match names.len() {

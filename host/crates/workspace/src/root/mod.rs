@@ -3,6 +3,7 @@
 mod clean_up;
 mod code;
 pub(crate) mod missing_outputs;
+pub(crate) mod moved_from;
 mod neighbour;
 pub(crate) mod other_outputs;
 pub(crate) mod policies;
@@ -22,7 +23,7 @@ use std::sync::Arc;
 use pravo_diag::{Diagnostic, Severity, SourceMap, codes};
 use pravo_engine::{Engine, FrontEnd, Known, Validation, Wanted};
 use pravo_model::front_end::Purpose;
-use pravo_model::settings::RootSettings;
+use pravo_model::settings::{RootRemoval, RootSettings};
 use pravo_model::specification::VersionConstraint;
 use pravo_specification::{Rejected, Root};
 
@@ -44,8 +45,8 @@ pub struct LoadedRoot {
     pub(crate) providers: ProviderSet,
     pub(crate) root_settings: RootSettings,
     pub(crate) variables: ProjectVariables,
-    /// See `Scratch::is_clean_up`.
-    pub(crate) is_clean_up: bool,
+    /// Whether the engine sees no resources: see `Scratch::is_clean_up` and `RootRemoval::Forget`.
+    pub(crate) hides_resources: bool,
 }
 
 /// A root whose settings are checked, but whose `$roots` are not filled in yet.
@@ -159,15 +160,14 @@ impl UnlinkedRoot {
         providers.protect(protected::states(loader, &root_settings));
         providers.withhold(protected::private_files(loader, &root_settings));
         tracing::debug!(root = %directory.display(), files = root.sources().iter().count(), "read the specification");
+
+        let is_clean_up = loader.purpose.scratch().is_some_and(|one| one.is_clean_up);
         Ok(LoadedRoot {
             root: Arc::new(root),
             providers,
+            hides_resources: is_clean_up || root_settings.removal == Some(RootRemoval::Forget),
             root_settings,
             variables,
-            is_clean_up: loader
-                .purpose
-                .scratch()
-                .is_some_and(|scratch| scratch.is_clean_up),
         })
     }
 }
@@ -374,7 +374,7 @@ impl LoadedRoot {
         let root = self.root.clone();
         let providers = self.providers.clone();
         let expression = expression.map(str::to_owned);
-        let is_clean_up = self.is_clean_up;
+        let hides_resources = self.hides_resources;
         move |purpose: &Purpose| {
             let conversation = root
                 .converse(
@@ -383,7 +383,7 @@ impl LoadedRoot {
                     expression.as_deref(),
                 )
                 .map_err(failure);
-            if is_clean_up {
+            if hides_resources {
                 conversation.map(without_resources)
             } else {
                 conversation

@@ -15,7 +15,7 @@ use pravo_modules::Installed;
 use pravo_secrets::classifier::{is_switch, may_be_secret};
 use pravo_specification::Root;
 use pravo_specification::load::Release;
-use pravo_specification::load::{Stages, TagUsage};
+use pravo_specification::load::{ReadPaths, Stages, TagUsage};
 use pravo_specification::policy::CuePolicy;
 
 use super::UnlinkedRoot;
@@ -95,6 +95,19 @@ impl Policies {
                 .warn(named.policy.warnings(), &named.sources);
         }
         Ok(policies)
+    }
+
+    /// The paths on disk that the policies at `paths` depend on.
+    pub(crate) fn read_paths(
+        loader: &Loader,
+        root: &Root,
+        paths: &[PathBuf],
+    ) -> Result<ReadPaths, Error> {
+        let mut read = ReadPaths::default();
+        for named in Self::read(loader, root, BTreeSet::new(), paths)?.0 {
+            read.merge(named.policy.read_paths().clone());
+        }
+        Ok(read)
     }
 
     /// Loads the policies at `paths` with the root's tags. `sensitive` has the tags that are

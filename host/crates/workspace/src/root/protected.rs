@@ -11,7 +11,7 @@ use pravo_specification::Root;
 use pravo_specification::load::Encoding;
 use pravo_wasm::Protected;
 
-use crate::{Loader, TagFile, VariableOption};
+use crate::Loader;
 
 /// The packages that the CUE sources were read from, and Terraform's files. The sources' paths are
 /// relative to `directory`.
@@ -46,17 +46,9 @@ pub(crate) fn hide_from_modules(loader: &Loader, root: &mut Root, settings: &Roo
 
 /// The states, keys and files of variables and tags, whose names need not give them away.
 pub(crate) fn private_files(loader: &Loader, settings: &RootSettings) -> Vec<(PathBuf, Kind)> {
-    let of_variables = loader
-        .parameters
-        .variables
-        .iter()
-        .filter_map(|option| match option {
-            VariableOption::File(file) => Some(file.path()),
-            VariableOption::Value { .. } => None,
-        });
-    let given = of_variables
-        .chain(loader.parameters.tag_files.iter().map(TagFile::path))
-        .map(|path| (loader.resolve(path), Kind::Variables));
+    let with_stage_file = loader.with_stage_file();
+    let named = with_stage_file.parameters.named_files();
+    let given = named.map(|path| (loader.resolve(path), Kind::Variables));
     states(loader, settings)
         .map(|(Protected::Path(path) | Protected::Package(path))| (path, Kind::State))
         .chain(given)

@@ -89,9 +89,11 @@ pub(crate) fn in_workspace(mut settings: RootSettings, root: &Root) -> RootSetti
 pub(super) fn admit_settings(
     loader: &Loader,
     root: &Root,
-    settings: RootSettings,
+    mut settings: RootSettings,
 ) -> Result<RootSettings, Error> {
     if let Some(scratch) = loader.purpose.scratch() {
+        // A test checks the code, even if the root is about to be deleted.
+        settings.removal = None;
         // The guard has nothing to check, because none of the states that they name is opened.
         return Ok(scratch.adjust(&loader.context, in_workspace(settings, root)));
     }
@@ -99,7 +101,7 @@ pub(super) fn admit_settings(
         workspaces::check_written(&settings.state)?;
     }
     loader.guarded(|guard| {
-        let mut parameters = loader.parameters.clone();
+        let mut parameters = loader.with_stage_file().parameters.clone();
         if root.project().is_some() {
             if let Some(selection) = loader.selected_workspace()? {
                 parameters.stage = StageOption::Given(selection.name);

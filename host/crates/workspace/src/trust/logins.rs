@@ -157,7 +157,7 @@ impl Guard {
 
     /// Checks everything that could make a login program use files in the checkout. One login
     /// program may call another, so the checks are the same whichever is started.
-    pub(super) fn check_programs(&self) -> Result<(), Error> {
+    pub(crate) fn check_programs(&self) -> Result<(), Error> {
         self.check_variables()?;
         self.check_links_on_path()?;
         self.variable("KUBECONFIG")

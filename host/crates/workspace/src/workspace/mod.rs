@@ -39,6 +39,8 @@ use crate::{Error, LoadedRoot, Loader};
 /// Open it again to pick up changes. Dropping it stops its providers.
 pub struct Workspace {
     pub(crate) loader: Loader,
+    /// Like `loader`, but without this root's stage file, so that it can lead to other roots.
+    pub(crate) command_loader: Loader,
     pub(crate) loaded: LoadedRoot,
     pub(crate) store: State,
     /// Waits for the lock on behalf of `store`.
@@ -89,6 +91,7 @@ impl Loader {
     }
 
     pub fn open_with(&self, is_destroy: bool) -> Result<Workspace, Error> {
+        self.require_stage_file()?;
         self.open_root(UnlinkedRoot::read(self)?, is_destroy)
     }
 
@@ -101,7 +104,11 @@ impl Loader {
     ) -> Result<Workspace, Error> {
         let settings = &unlinked.root_settings;
         let operator = self.state_operator();
-        let store = open_own_state(self, &unlinked.root, &settings.state, operator.clone())?;
+        let mut store = open_own_state(self, &unlinked.root, &settings.state, operator.clone())?;
+        if let Some(moves) = &self.pattern.moves {
+            store = store.assuming(moves.changes.clone());
+        }
+        let is_destroy = is_destroy || settings.removal.is_some();
         let roots = match self.purpose.scratch() {
             Some(scratch) => OtherRoots::given(settings, &scratch.roots)?,
             None if is_destroy => OtherRoots::read_for_destroy(self, settings, &store)?,
@@ -114,7 +121,8 @@ impl Loader {
             syncer.set_code(loaded.code());
         }
         Ok(Workspace {
-            loader: self.clone(),
+            loader: self.with_stage_file().into_owned(),
+            command_loader: self.clone(),
             provisioning: shell::provisioning(self, loaded.root())?,
             loaded,
             store,

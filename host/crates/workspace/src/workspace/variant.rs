@@ -58,7 +58,7 @@ impl Workspace {
             providers,
             root_settings,
             variables,
-            is_clean_up: false,
+            hides_resources: false,
         })
     }
 }

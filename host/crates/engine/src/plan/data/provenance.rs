@@ -60,6 +60,9 @@ pub struct Provenance {
     /// The variables that differ from those of the last apply, and are safe to show.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub changed_variables: Vec<VariableChange>,
+    /// The files of `--stage-file` that the root has read, relative to the root.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub stage_files: Vec<String>,
     id: String,
     place: Place,
     /// `None` if there was no state yet.
@@ -154,6 +157,7 @@ impl Provenance {
             tags: Vec::new(),
             stage: None,
             changed_variables: Vec::new(),
+            stage_files: Vec::new(),
             id: format!("{id:032x}"),
             place,
             version,

@@ -136,6 +136,15 @@ impl Embedder<'_> {
             return Err(why.to_owned().into());
         }
         let request = EmbedRequest::parse(attribute.body())?;
+        if request.files != FileSelection::One {
+            let steps = request.path.split('/');
+            let fixed: PathBuf = steps
+                .take_while(|step| !step.contains(['*', '?', '[', '\\']))
+                .collect();
+            let searched = self.directory.join(fixed);
+            self.reader.searched_directories.push(searched);
+        }
+
         if request.is_bundle() {
             let (bundle, _) = bundle.get_or_insert_with(|| (Bundle::default(), attribute.span));
             self.add_to_bundle(&request, bundle)?;

@@ -257,7 +257,7 @@ fn describe(backend: &Backend, root: &Root) -> String {
 
 /// A copy of a backend with only the settings that may be stored in a state, which excludes
 /// credentials.
-fn storable(backend: &Backend) -> Backend {
+pub(crate) fn storable(backend: &Backend) -> Backend {
     let setting = |name: &str| {
         let value = backend.settings.get(name)?;
         if name == PREFIX && value == "" {
@@ -278,6 +278,26 @@ fn storable(backend: &Backend) -> Backend {
             .chain(connection.map(|url| (CONNECTION.to_owned(), url.as_str().into())))
             .collect(),
     }
+}
+
+/// Completes a [`storable`] backend with the credentials of `other`, if both are on the same server.
+pub(crate) fn with_login_of(mut stored: Backend, other: &Backend) -> Backend {
+    let public = storable(other);
+    let mut names_of_server = [CONNECTION, "endpoint", "endpoints", "storage_account_name"].iter();
+    // Each state of the backend `http` has an address of its own, which may be on any server.
+    if stored.kind != other.kind
+        || stored.kind == BackendKind::Http
+        || names_of_server.any(|name| stored.settings.get(*name) != public.settings.get(*name))
+    {
+        return stored;
+    }
+
+    for (name, value) in &other.settings {
+        if name == CONNECTION || !public.settings.contains_key(name) {
+            stored.settings.insert(name.clone(), value.clone());
+        }
+    }
+    stored
 }
 
 /// A value without its unset parts, and without the users, passwords and queries of its URLs.

@@ -6,6 +6,7 @@ use pravo_diag::{Diagnostic, Flag, Subcommand, codes, message};
 use pravo_model::pattern::is_beside_module;
 use pravo_model::state::{Change, Record, StateCommand, StateStore as _, StateView};
 use pravo_model::{Address, Path, Prefixes, Value, json};
+use pravo_state::{AssumedChanges, TransferPreview};
 use pravo_terraform::tree::is_project;
 
 use super::purge::{AttributePurge, failure_warning};
@@ -80,8 +81,51 @@ impl RootState {
         to: &Address,
     ) -> Result<Vec<(Address, Address)>, Error> {
         let state = self.writable()?;
+        self.check_transfer(from, target)?;
+        let is_selected = |record: &Record| self.is_in_group(from, record);
+        let moves = state
+            .transfer(from, target.writable()?, to, is_selected)
+            .await?;
+        self.purge_moved_secrets(&moves);
+        Ok(moves)
+    }
+
+    /// What [`Self::transfer_records`] would do. `None` if there is no record to move.
+    pub(crate) fn preview_transfer(
+        &self,
+        from: &Address,
+        target: &Self,
+        to: &Address,
+    ) -> Result<Option<TransferPreview>, Error> {
+        let is_selected = |record: &Record| self.is_in_group(from, record);
+        let preview = self
+            .store
+            .preview_transfer(from, &target.store, to, is_selected)?;
+        if preview.is_some() {
+            self.check_transfer(from, target)?;
+        }
+        Ok(preview)
+    }
+
+    /// See [`State::assuming`](pravo_state::State::assuming).
+    pub(crate) fn assuming(self, changes: AssumedChanges) -> Self {
+        Self {
+            store: self.store.assuming(changes),
+            ..self
+        }
+    }
+
+    /// Whether a record under `group` belongs to it, which a data source next to `module.data` does not.
+    fn is_in_group(&self, group: &Address, record: &Record) -> bool {
+        !is_beside_module(group, &record.address, record.head.kind, &record.type_name)
+            || !is_project(self.loader.directory())
+    }
+
+    /// Fails if the target is the same state, or would expose the secrets of the records.
+    fn check_transfer(&self, from: &Address, target: &Self) -> Result<(), Error> {
         refuse_state_in_git(&target.loader, &target.settings)?;
-        let target = target.writable()?;
+        let state = &self.store;
+        let target = &target.store;
         let has_same_key = || {
             state
                 .view()
@@ -96,11 +140,6 @@ impl RootState {
             ));
         }
 
-        let has_modules = is_project(self.loader.directory());
-        let is_selected = |record: &Record| {
-            !(has_modules
-                && is_beside_module(from, &record.address, record.head.kind, &record.type_name))
-        };
         // A state that cannot be viewed is frozen for an interrupted move, which has to be finished,
         // or has a problem that the transfer reports.
         if !state.keys().is_empty()
@@ -120,9 +159,7 @@ impl RootState {
                 )),
             ));
         }
-        let moves = state.transfer(from, target, to, is_selected).await?;
-        self.purge_moved_secrets(&moves);
-        Ok(moves)
+        Ok(())
     }
 
     /// The first record at or below `from` that has a sensitive value, or whose provider instance

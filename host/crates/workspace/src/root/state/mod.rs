@@ -25,6 +25,7 @@ use pravo_terraform::tree::is_project;
 pub use self::edit::Removed;
 use super::settings::{SelectedState, admit_settings, check_selection};
 use crate::base::store::commit_annotated;
+use crate::base::values::attributes;
 use crate::loader::backend::init_file::InitFile;
 use crate::loader::operator::StateOperator;
 use crate::parameters::workspaces::DEFAULT;
@@ -198,6 +199,29 @@ impl RootState {
             }
         }
         Ok(selected)
+    }
+
+    /// The `addresses` of the resources whose attribute `id` or `arn` is `wanted`.
+    pub fn with_id(
+        view: &dyn StateView,
+        addresses: Vec<Address>,
+        wanted: &str,
+    ) -> Result<Vec<Address>, Error> {
+        let mut found = Vec::new();
+        for address in addresses {
+            let record = view.record(&address)?;
+            let Some(record) = record.filter(|record| record.head.kind == Kind::Resource) else {
+                continue;
+            };
+            let has_id = record.objects().map(attributes).any(|object| {
+                let mut names = ["id", "arn"].into_iter();
+                names.any(|name| object.attribute(name).as_str() == Some(wanted))
+            });
+            if has_id {
+                found.push(address);
+            }
+        }
+        Ok(found)
     }
 
     /// Records the results that earlier runs saved locally. Returns the files that were found, and

@@ -9,6 +9,10 @@ use pravo_model::state::StateStore as _;
 
 use crate::{DEFAULT_STATE, Error, Loader};
 
+/// The advice for a root that was deleted although it has objects.
+pub(crate) const HOW_TO_REMOVE: &str = "restore the directory, and set $settings.removed to \
+    \"destroy\" or \"forget\"; delete it once that has been applied in every stage";
+
 /// Whether a file has the default name of a state, in any stage. The name of a stage has its dots
 /// escaped there, which tells a state from its lock and its backups.
 pub(crate) fn is_state_file(path: &Path) -> bool {
@@ -43,11 +47,9 @@ pub(crate) fn check_state_without_code(loader: &Loader, roots: &[Loader]) -> Res
             let summary = format!("this directory has no code, but its state {name} has resources");
             let error = Diagnostic::error("roots.no_code", summary)
                 .with_detail("Their objects may still exist. pravo leaves them alone.")
-                .with_help(
-                    "to destroy them, restore the code and destroy that root before you delete it\n\
-                     if the code has moved, move the state too; to give the objects up, move the \
-                     state out of the repository",
-                );
+                .with_help(format!(
+                    "{HOW_TO_REMOVE}\nif the code has moved, move the state too"
+                ));
             return Err(Error::of(error));
         }
     }

@@ -36,6 +36,7 @@ impl RootState {
             .with_parameters(Parameters {
                 tags,
                 stage: stage.map_or(StageOption::Ignored, StageOption::Given),
+                stage_file: self.loader.parameters.stage_file.clone(),
                 ..Parameters::default()
             });
         let root = loader.parse()?;

@@ -72,6 +72,8 @@ pub struct PendingApply<'w> {
     locked: LockedWorkspace<'w>,
     plan: CheckedPlan,
     origin: PlanOrigin<'w>,
+    /// What a run of several roots stores in the same transaction.
+    pub(crate) remembered_roots: Option<Annotation>,
 }
 
 /// Where a plan came from, together with the front end that is evaluated when the plan is applied.
@@ -204,6 +206,7 @@ impl<'w> LockedWorkspace<'w> {
             origin: PlanOrigin::Planned(self.workspace.front_end_for_apply(&plan)),
             locked: self,
             plan,
+            remembered_roots: None,
         }
     }
 
@@ -218,6 +221,7 @@ impl<'w> LockedWorkspace<'w> {
             origin: PlanOrigin::Saved(self.workspace.front_end_for_apply(&plan)),
             locked: self,
             plan,
+            remembered_roots: None,
         })
     }
 }
@@ -250,6 +254,7 @@ impl PendingApply<'_> {
                 },
             plan,
             origin,
+            remembered_roots,
         } = self;
         plan.require_no_violation()?;
 
@@ -347,6 +352,7 @@ impl PendingApply<'_> {
             variables,
             finished,
             earlier_outputs,
+            remembered_roots,
         ]
         .into_iter()
         .flatten()

@@ -9,7 +9,7 @@ use pravo_specification::Root;
 
 use crate::base::outdated_outputs::OutdatedOutputs;
 use crate::root::published;
-use crate::run::plan::{PlanUse, outdated_inputs};
+use crate::run::plan::{PlanUse, outdated_inputs, provenance};
 use crate::{CheckedPlan, Error, PlanOptions, Workspace};
 
 impl Workspace {
@@ -36,6 +36,16 @@ impl Workspace {
             Box::pin(outdated_inputs::check_saved(self, &*view, plan)).await?;
         }
         Ok(())
+    }
+
+    /// The checks that remain for a plan whose moves between roots have begun. Those have changed
+    /// the records that the plan was made from, so the root has to be planned again.
+    pub(crate) fn check_reviewed_after_moves(&self, plan: &Plan) -> Result<(), Error> {
+        let view = self.view()?;
+        if let Some(provenance) = plan.provenance() {
+            provenance.check_state(&*view, &provenance::place(self))?;
+        }
+        Ok(plan.check_commit(&*view)?)
     }
 
     /// Lets the outputs of other roots differ from those that `plan` was made with.

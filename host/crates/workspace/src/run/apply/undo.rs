@@ -121,6 +121,7 @@ impl Undo<'_> {
         plan: CheckedPlan,
     ) -> PendingApply<'a> {
         PendingApply {
+            remembered_roots: None,
             locked,
             plan,
             origin: PlanOrigin::Undo(self),

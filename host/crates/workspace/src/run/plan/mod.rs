@@ -3,6 +3,7 @@
 pub(crate) mod advice;
 mod given_variables;
 pub(crate) mod lost_inputs;
+pub(crate) mod moves_between_roots;
 mod omissions;
 pub(crate) mod outdated_inputs;
 mod peer;
@@ -19,6 +20,8 @@ use pravo_diag::{Diagnostic, Flag, SourceMap, Subcommand, codes, message};
 use pravo_engine::{Consent, Departures, Plan, Refresh};
 use pravo_model::Address;
 use pravo_model::plan::PlanDocument;
+use pravo_model::settings::RootRemoval;
+use pravo_model::specification::Kind;
 use pravo_model::state::{Intent, IntentAction, StateView, Status, TransactionId};
 use pravo_modules::terraform::require_current;
 use pravo_terraform::mount::INCOMPATIBLE;
@@ -235,6 +238,7 @@ impl Workspace {
         self.spell_moved_blocks(&mut plan.document.warnings, &*view)?;
         unmounted::check(self.root(), &*view, &plan.document)?;
         omissions::check_deletions(self, &plan.document)?;
+        moves_between_roots::check(self, &*view, &plan.document)?;
         let unchecked = self.state_check().check_predecessor(&*view, &plan)?;
         plan.document.warnings.extend(unchecked);
         if let Some(syncer) = Syncer::active(&self.store) {
@@ -410,6 +414,12 @@ impl Workspace {
     ) -> Result<pravo_engine::PlanOptions, Error> {
         let mut departures = Departures::default();
         departures.forget.clone_from(&self.settings().forget);
+        if self.settings().removal == Some(RootRemoval::Forget) {
+            let heads = state.heads()?.into_iter();
+            let resources = heads.filter(|(_, head)| head.kind == Kind::Resource);
+            departures.forget = resources.map(|(address, _)| (address, None)).collect();
+        }
+
         let refresh = match options.refresh {
             Some(refresh) => refresh,
             None if self.settings().refresh_all => Refresh::All,

@@ -95,6 +95,8 @@ pub(crate) fn of(
     }
 
     provenance.stage = workspace.loader.stage_of(root).map(str::to_owned);
+    let stage_file = workspace.loader.parameters.added_stage_file.iter();
+    provenance.stage_files = stage_file.map(|file| file.display().to_string()).collect();
     if !plan.is_destroy() {
         provenance.changed_variables =
             SetVariables::of(root, &provenance.tags).changes(root, state, may_print)?;

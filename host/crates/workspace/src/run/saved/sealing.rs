@@ -10,6 +10,7 @@ use pravo_diag::Diagnostic;
 use pravo_engine::{Plan, SealedPlanFile};
 use pravo_model::state::StateStore as _;
 use pravo_secrets::classifier::has_password;
+use pravo_state::AssumedChanges;
 use pravo_state::PlanKey;
 
 use super::{carried_state, codec, into_bytes, tags};
@@ -103,7 +104,8 @@ fn open_with_state_of(
     public: &Plan,
     path: &Path,
 ) -> Result<Vec<u8>, Error> {
-    let state = loader.open_state()?;
+    // The plan may be needed to finish a move between roots, for which the state is frozen.
+    let state = loader.open_state()?.assuming(AssumedChanges::default());
     let store = state.store();
     let _reused = store.reuse_last_read();
     let key = carried_state::plan_key(store)?;
