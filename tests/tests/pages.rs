@@ -299,7 +299,8 @@ fn visible_commands_are_safe_to_paste() {
     let pattern = |text| regex::Regex::new(text).unwrap();
     let (comment, script) = (
         pattern(r"(?s)<!--\n.*?\n-->"),
-        pattern(r"(?s)```sh\b.*?```"),
+        // A block with `file=` is a script for a pipeline, and not for the reader's terminal.
+        pattern(r"(?s)```sh(\n| run\b).*?```"),
     );
     let risky = pattern(
         r"(?m)/dev/null|\| *grep|^ *rm |-approve|APPROVE=|-force-copy|plan --out.*\n.*apply",

@@ -126,6 +126,12 @@ fn other_changes(root: &RootReview) -> String {
     if root.is_removed {
         remarks.push("removes the root".to_owned());
     }
+    if root.is_removed && root.summary.destroy == 0 {
+        remarks.push("keeps its objects".to_owned());
+    }
+    if root.is_shared_publisher {
+        remarks.push("shared by all stages".to_owned());
+    }
     if root.summary.import > 0 {
         remarks.push(format!("{} to import", root.summary.import));
     }

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use pravo_diag::{AdvisedCommand, Flag, Message, Subcommand, message};
-use pravo_workspace::repository::{LeftOutReason, RepositoryPlan, RunScope, pattern_arguments};
+use pravo_workspace::repository::{
+    LeftOutReason, RepositoryPlan, RootStatus, RunScope, pattern_arguments,
+};
 use serde_json::{Value as Json, json};
 
 use super::markdown::code_span;
@@ -113,19 +115,25 @@ pub(crate) fn lines(scope: &RunScope, markup: Markup) -> Vec<Message> {
 /// Like [`lines`], and names the roots that have read their file of variables for the stage.
 pub(crate) fn lines_of_plan(plan: &RepositoryPlan, markup: Markup) -> Vec<Message> {
     let mut lines = lines(&plan.scope, markup);
-    if let Some(file) = &plan.scope.stage_file
-        && !plan.roots.is_empty()
-    {
-        let readers = plan.roots.iter().filter(|root| root.has_stage_file);
-        let mut names = markup.names(readers.map(|root| &root.name));
-        if names.is_empty() {
-            names = "no root".to_owned();
-        }
-        let after_stage = lines.len().min(1);
-        lines.insert(
-            after_stage,
-            message!("Variables from {}: {names}", markup.code(file)),
-        );
+    let Some(file) = &plan.scope.stage_file else {
+        return lines;
+    };
+    let file = markup.code(file);
+    let readers = plan.roots.iter().filter(|root| root.has_stage_file);
+    let names = markup.names(readers.map(|root| &root.name));
+
+    // If no root at all has the file, its path may be misspelt.
+    let has_all_plans = plan.scope.since.is_none()
+        && !plan.has_status(&[
+            RootStatus::Failed,
+            RootStatus::Skipped,
+            RootStatus::Postponed,
+        ]);
+    let after_stage = lines.len().min(1);
+    if !names.is_empty() {
+        lines.insert(after_stage, message!("Variables from {file}: {names}"));
+    } else if has_all_plans {
+        lines.insert(after_stage, message!("No root has the file {file}"));
     }
     lines
 }

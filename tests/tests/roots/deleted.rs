@@ -103,6 +103,18 @@ fn a_root_whose_state_another_root_uses_has_moved() {
 }
 
 #[test]
+fn a_root_that_was_renamed_with_its_state_does_not_create_its_objects_again() {
+    let repository = web_and_mail();
+    delete(&repository, "mail");
+    write_root(&repository, "post", "post", "inbox: #Data\noutbox: #Data");
+    repository.pravo("init ./... --approve").exits(0);
+
+    let statuses = final_statuses(&repository, APPLY, 1);
+    assert_eq!(statuses, "post:skipped web:unchanged mail:failed");
+    assert_eq!(addresses(&repository, "post"), "");
+}
+
+#[test]
 fn a_synced_project_is_judged_by_terraforms_state() {
     let repository = Sandbox::new();
     for root in ["web", "mail"] {

@@ -159,6 +159,49 @@ fn a_move_that_does_not_match_the_code_changes_nothing() {
 }
 
 #[test]
+fn an_entry_that_names_the_wrong_root_stops_the_deletion_in_the_right_one() {
+    for wrong in ["../shp", "../dns"] {
+        let repository = split();
+        write_cue(&repository, "shop", &[], WEB);
+        write_cue(&repository, "dns", &[], "zone: #Data");
+        edit(&repository, "data/main.cue", "../shop", wrong);
+        repository.pravo("init ./... --approve").exits(0);
+
+        let refused = repository.pravo(APPLY).exits(1);
+        refused.says(&[
+            "in shop would be removed, while data takes over store from",
+            wrong,
+        ]);
+        assert_eq!(
+            addresses(&repository, "shop"),
+            "store.main\nstore.replica\nweb\n"
+        );
+    }
+}
+
+#[test]
+fn a_root_without_stages_does_not_create_what_it_takes_from_a_root_with_stages() {
+    let repository = Sandbox::new();
+    let resource = "resource \"terraform_data\" \"db\" {}";
+    repository.write("shop/main.tf", resource);
+    repository.pravo("init ./... --approve").exits(0);
+    repository
+        .pravo("state create --roots shop --stage prod")
+        .exits(0);
+    repository.pravo(&format!("{APPLY} --stage prod")).exits(0);
+
+    repository.write("shop/main.tf", "");
+    let setting =
+        r#"$settings: moved_from: [{root: "../shop", from: "terraform_data.db", to: "db"}]"#;
+    write_cue(&repository, "data", &[], &format!("{setting}\ndb: #Data"));
+    repository.pravo("init ./... --approve").exits(0);
+    let shared = repository.pravo(&format!("{APPLY} --no-stage")).exits(1);
+    shared.says(&["db moves here from ../shop, which has stages, unlike this root"]);
+    let staged = repository.pravo(&format!("{APPLY} --stage prod")).exits(1);
+    staged.says(&["it is moving to ../data"]);
+}
+
+#[test]
 fn a_module_call_moves_between_synced_projects_in_each_stage() {
     let repository = Sandbox::new();
     let pravo = |line: &str| -> pravo_tests::support::sandbox::Ran {

@@ -117,7 +117,7 @@ fn a_missing_file_or_a_misspelt_name_does_not_go_unnoticed() {
     let other = repository.pravo("plan ./... --stage dev --stage-file evn/STAGE.tfvars");
     other
         .exits(0)
-        .prints(&["Variables from evn/dev.tfvars: no root"]);
+        .prints(&["No root has the file evn/dev.tfvars"]);
     let fixed = repository.pravo("plan ./... --stage dev --stage-file env/dev.tfvars");
     fixed.exits(1).says(&["the word STAGE"]);
 }

@@ -4,6 +4,7 @@
 
 mod applying;
 mod console;
+mod initialising;
 mod overview;
 mod planning;
 
@@ -23,7 +24,6 @@ use self::applying::ApplyRequest;
 use self::console::{RecordedOutput, SharedTerminal};
 pub(super) use self::overview::list_records;
 use super::drift::{self, Drift};
-use super::init::{self, Init};
 use super::planning::Planning;
 use crate::cli::Command;
 use crate::context::{CommandContext, Startup};
@@ -117,7 +117,7 @@ pub(super) async fn run(startup: &Startup, command: &Command) -> Option<Outcome>
 async fn run_or_decline(startup: &Startup, command: &Command) -> Result<Option<Done>, Failure> {
     let done = match command {
         Command::Init(arguments) if arguments.roots.is_given() => {
-            initialise(&startup.enter()?, arguments).await?
+            initialising::run(&startup.enter()?, arguments).await?
         }
         Command::Drift(arguments) if arguments.roots.is_given() => {
             let context = startup.enter()?;
@@ -238,57 +238,6 @@ fn base_loader(context: &CommandContext, planning: &Planning) -> Loader {
         .with_policy_tags(&policies(context, planning))
 }
 
-/// Initialises one root after the other, because each has its own approvals and may ask for them.
-async fn initialise(context: &CommandContext, arguments: &Init) -> Outcome {
-    let terminal = &context.terminal;
-    let selection = &arguments.roots;
-    let base = context.loader(&arguments.evaluation);
-    let since = arguments.since.as_deref();
-    let repository = selection.find_since(&base, since, RepositoryTask::Init)?;
-    note_scope(context, &repository);
-
-    let console = SharedTerminal::new(terminal.clone());
-    console.set_roots(&repository);
-
-    let mut rows = Vec::new();
-    for (name, loader) in repository.loaders() {
-        let terminal = console.direct_terminal_of(name);
-        terminal.line(roots::title(name, terminal.out));
-        let outcome = match loader {
-            Ok(loader) => {
-                let loader = loader.with_reporter(terminal.clone());
-                initialise_root(&context.for_root(loader, terminal.clone()), arguments).await
-            }
-            Err(error) => Err(error.into()),
-        };
-        if let Err(failure) = &outcome {
-            terminal.report(&failure.diagnostics, &failure.sources);
-        }
-        terminal.line("");
-        rows.push(match outcome {
-            Ok(Done::Success) => TableRow::remark(name, "initialised"),
-            _ => TableRow::problem(name, "failed"),
-        });
-    }
-    terminal.print(&roots::table(&rows, terminal.out));
-    if rows.iter().any(TableRow::is_problem) {
-        return Ok(Done::Failed);
-    }
-
-    // Only now can the roots be evaluated, which shows whether they read each other in a cycle.
-    selection.find_since(&base, since, RepositoryTask::Link)?;
-    Ok(Done::Success)
-}
-
-/// Runs `init` in one root. For a synced project, also selects the backend as Terraform mode does.
-async fn initialise_root(context: &CommandContext, arguments: &Init) -> Outcome {
-    let done = init::run(context, arguments).await?;
-    if done == Done::Success && arguments.uses_state() {
-        migration::init_synced_backend(&context.base.in_any_stage()).await?;
-    }
-    Ok(done)
-}
-
 /// Creates the first state of each new root that cannot be planned without one.
 pub(super) fn create_states(
     context: &CommandContext,
@@ -397,7 +346,7 @@ fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
         documents.push(document);
     }
 
-    for DeletedRoot { name, error } in repository.find_deleted_roots()? {
+    for DeletedRoot { name, error, .. } in repository.find_deleted_roots()? {
         terminal.report(&error.diagnostics, &error.sources);
         let diagnostics = write_diagnostics(&error.diagnostics, &error.sources, Phase::Plan);
         rows.push(TableRow::deleted(&name));

@@ -8,7 +8,9 @@ use std::process::Command;
 use pravo_tests::support::parts::program;
 use pravo_tests::support::sandbox::{Ran, Sandbox};
 
-use super::{APPLY, change_input, edit, final_statuses, three_roots, write_cue};
+use super::{
+    APPLY, SHOP, change_input, edit, final_statuses, remote_state, three_roots, write_cue,
+};
 
 const PLAN: &str = "plan ./... --since main";
 
@@ -73,6 +75,73 @@ fn a_reader_is_opened_only_if_an_output_changes() {
         final_statuses(&repository, PLAN, 0),
         "network:changes shop:changes"
     );
+}
+
+#[test]
+fn the_review_of_a_stage_shows_what_a_shared_root_does_to_that_stage() {
+    if program("git").is_none() {
+        return;
+    }
+    let repository = three_roots();
+    let staged = format!("$settings: stages: [\"dev\", \"prod\"]\n{SHOP}");
+    write_cue(&repository, "shop", &["network"], &staged);
+    for option in ["--no-stage", "--stage prod"] {
+        repository.pravo(&format!("{APPLY} {option}")).exits(0);
+    }
+    branch_off(&repository);
+
+    let plan = format!("{PLAN} --stage prod");
+    change_input(&repository, "dns/main.cue");
+    assert_eq!(final_statuses(&repository, &plan, 0), "");
+    git(&repository, "checkout -q .");
+    change_input(&repository, "network/main.cue");
+    assert_eq!(
+        final_statuses(&repository, &plan, 0),
+        "network:changes shop:changes"
+    );
+    edit(
+        &repository,
+        "network/main.cue",
+        "\"subnet\":",
+        "\"renamed\":",
+    );
+    assert_eq!(
+        final_statuses(&repository, &plan, 1),
+        "network:changes shop:failed"
+    );
+}
+
+#[test]
+fn a_fresh_clone_needs_no_access_to_the_backend_of_a_root_that_it_has_to_install() {
+    if program("git").is_none() {
+        return;
+    }
+    let repository = Sandbox::new();
+    let network = "output \"id\" { value = 1 }\n";
+    repository.write("network/main.tf", network);
+    let shop = r#"terraform {
+  backend "local" { path = "../_states/shop.tfstate" }
+}
+resource "random_pet" "name" {}
+"#;
+    repository.write("shop/main.tf", format!("{shop}{}", remote_state("network")));
+    let mut init = repository.command("init ./... --approve");
+    Ran::from(init.env("PRAVO_SYNC_TFSTATE", "true").output().unwrap()).exits(0);
+    branch_off(&repository);
+    git(&repository, "clean -q -fdx");
+
+    // `shop` reads `network`, whose outputs stay the same.
+    repository.write("_states/shop.tfstate", "not a state");
+    repository.write(
+        "network/main.tf",
+        format!("{network}resource \"terraform_data\" \"a\" {{}}"),
+    );
+    let installed = repository.pravo("init ./... --since main --check").exits(0);
+    installed.prints(&["installed, without access to its backend"]);
+
+    git(&repository, "clean -q -fdx shop");
+    repository.write("shop/more.tf", "");
+    repository.pravo("init ./... --since main --check").exits(1);
 }
 
 #[test]

@@ -8,14 +8,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, MutexGuard, PoisonError};
 
-use pravo_diag::{Diagnostic, message};
+use pravo_diag::{Diagnostic, Subcommand, message};
+use pravo_model::Address;
+use pravo_model::plan::Summary;
 use pravo_model::state::{Annotation, StateView};
 
 use super::discovery::{directories_with_code, has_code};
 use super::inspection::owned_states;
 use super::remembered::{RememberedKey, RememberedRoot, RememberedState};
 use super::schedule::in_parallel;
-use super::{Repository, RepositoryTask};
+use super::since::BranchFacts;
+use super::{PlanObserver, Repository, RepositoryTask, RootReview, RootStatus};
 use crate::base::reporter::LogReporter;
 use crate::loader::git::working_tree;
 use crate::loader::publishers::StateIdentity;
@@ -32,8 +35,8 @@ pub(super) struct RootMemory {
     pub(super) shared: Vec<RememberedRoot>,
     /// Each remembered root, with the loader of a root that remembers it.
     seen: BTreeMap<RememberedKey, (RememberedRoot, Loader)>,
-    /// How many resources the remembered states have that no root of the checkout uses.
-    ownerless: BTreeMap<RememberedKey, Result<usize, Error>>,
+    /// The resources in the remembered states that no root of the checkout uses.
+    ownerless: BTreeMap<RememberedKey, Result<BTreeSet<Address>, Error>>,
     has_read_a_state: bool,
 }
 
@@ -42,6 +45,8 @@ pub struct DeletedRoot {
     /// The path from the directory in which the command runs.
     pub name: String,
     pub error: Error,
+    /// The resources that its state is known to have.
+    addresses: BTreeSet<Address>,
 }
 
 impl Repository {
@@ -56,6 +61,37 @@ impl Repository {
             self.read_remembered_roots(&self.loader_of(*index)?)
         })?;
         self.deleted_roots()
+    }
+
+    /// Adds a failed review for each deleted root. A root that would create one of its addresses is
+    /// skipped, because the deleted root has probably been renamed together with its state.
+    pub(super) fn add_deleted_roots(
+        &self,
+        reviews: &mut Vec<RootReview>,
+        observer: &dyn PlanObserver,
+    ) -> Result<(), Error> {
+        for deleted in self.deleted_roots()? {
+            for review in reviews.iter_mut() {
+                let mut created = review.created.iter();
+                if review.status == RootStatus::Changes
+                    && created.any(|address| deleted.addresses.contains(address))
+                {
+                    review.status = RootStatus::Skipped;
+                    review.summary = Summary::default();
+                    review.waits_for = vec![deleted.name.clone()];
+                }
+            }
+
+            let review = RootReview {
+                name: deleted.name,
+                status: RootStatus::Failed,
+                is_deleted: true,
+                ..RootReview::default()
+            };
+            observer.planned(&review, Err(&deleted.error));
+            reviews.push(review);
+        }
+        Ok(())
     }
 
     /// Notes the roots that `state` remembers. `loader` is that of the state's root.
@@ -95,23 +131,18 @@ impl Repository {
             return Ok(Vec::new());
         }
 
-        let mut deleted: BTreeMap<String, Error> = BTreeMap::new();
+        let mut deleted: BTreeMap<String, DeletedRoot> = BTreeMap::new();
         for (root, lender) in seen.iter().filter(|(root, _)| self.is_missing(root)) {
-            let error = match self.ownerless_resources(root, lender) {
-                Ok(0) => continue,
-                Ok(count) => self.deleted_error(root, count),
+            let found = match self.ownerless_resources(root, lender) {
+                Ok(addresses) if addresses.is_empty() => continue,
+                Ok(addresses) => self.with_objects(root, addresses),
                 // The login of a stage need not reach the shared roots, whose own run reports this.
                 Err(_) if root.stage.is_none() && self.scope.stage.is_some() => continue,
-                Err(cause) => self.unreadable_error(&root.directory, &cause),
+                Err(cause) => self.unreadable(&root.directory, &cause),
             };
-            deleted
-                .entry(self.name_of(&root.directory))
-                .or_insert(error);
+            deleted.entry(found.name.clone()).or_insert(found);
         }
-        let deleted = deleted.into_iter();
-        Ok(deleted
-            .map(|(name, error)| DeletedRoot { name, error })
-            .collect())
+        Ok(deleted.into_values().collect())
     }
 
     /// With `--since`, reads the states of unchanged roots until one has a list, if the branch has
@@ -136,10 +167,7 @@ impl Repository {
         }
 
         let cause = failure?;
-        let unreadable = |directory: &PathBuf| DeletedRoot {
-            name: self.name_of(directory),
-            error: self.unreadable_error(directory, &cause),
-        };
+        let unreadable = |directory: &PathBuf| self.unreadable(directory, &cause);
         Some(directories.iter().map(unreadable).collect())
     }
 
@@ -164,33 +192,41 @@ impl Repository {
         let is_found = self.index_of(&name).is_some()
             || self.scope.left_out.iter().any(|one| one.root == name);
         // A branch also lacks the roots that were added after its merge base.
-        let is_on_branch = |branch: &super::since::BranchFacts| {
-            branch.deleted_directories.contains(&root.directory)
-        };
+        let is_on_branch =
+            |branch: &BranchFacts| branch.deleted_directories.contains(&root.directory);
         !is_found
             && self.patterns.matches(&root.directory)
             && self.branch.as_ref().is_none_or(is_on_branch)
     }
 
-    /// How many resources a remembered state has, or 0 if a root in another directory uses it now.
-    fn ownerless_resources(&self, root: &RememberedRoot, lender: &Loader) -> Result<usize, Error> {
+    /// The resources in a remembered state, or none if a root in another directory uses it now.
+    fn ownerless_resources(
+        &self,
+        root: &RememberedRoot,
+        lender: &Loader,
+    ) -> Result<BTreeSet<Address>, Error> {
         if let Some(known) = self.memory().ownerless.get(&root.key()) {
             return known.clone();
         }
-        let count = RememberedState::open(root, lender).and_then(|state| {
+        let resources = RememberedState::open(root, lender).and_then(|state| {
             let identities = state.identities();
             let mut owners = identities.iter().filter_map(|one| self.links.owner_of(one));
             if owners.any(|owner| owner.directory() != root.directory) {
-                return Ok(0);
+                return Ok(BTreeSet::new());
             }
-            match state.count_resources() {
-                Ok(0) => Ok(0),
-                _ if self.has_owner_outside_run(root, &identities) => Ok(0),
-                count => count,
+
+            // The search for an owner reads every root of the checkout, so it comes last.
+            let resources = state.resources();
+            let is_empty = resources.as_ref().is_ok_and(BTreeSet::is_empty);
+            if is_empty || self.has_owner_outside_run(root, &identities) {
+                return Ok(BTreeSet::new());
             }
+            resources
         });
-        self.memory().ownerless.insert(root.key(), count.clone());
-        count
+        self.memory()
+            .ownerless
+            .insert(root.key(), resources.clone());
+        resources
     }
 
     /// Whether any other directory of the checkout uses one of these states.
@@ -238,34 +274,50 @@ impl Repository {
         let mut roots: Vec<RememberedRoot> = by_key.into_values().collect();
         roots.retain(|root| {
             let is_leaving = removed.contains(&*root.directory) || !has_code(&root.directory);
-            root.directory != directory
-                && !(is_leaving && matches!(self.ownerless_resources(root, loader), Ok(0)))
+            let is_settled = || {
+                self.ownerless_resources(root, loader)
+                    .is_ok_and(|left| left.is_empty())
+            };
+            root.directory != directory && !(is_leaving && is_settled())
         });
         Ok((roots != stored).then(|| RememberedRoot::annotation(roots, directory)))
     }
 
-    fn deleted_error(&self, root: &RememberedRoot, count: usize) -> Error {
+    fn with_objects(&self, root: &RememberedRoot, addresses: BTreeSet<Address>) -> DeletedRoot {
+        let count = addresses.len();
         let name = self.name_of(&root.directory);
         let state = root.state_name(self.base.directory());
         let resources = if count == 1 { "resource" } else { "resources" };
         let summary =
             format!("the root {name} is gone, but its state {state} has {count} {resources}");
-        let mut help = HOW_TO_REMOVE.to_owned();
+        let mut help = message!(
+            "if you have renamed it, let it use that state again; {} can then rename the state\n\
+             to remove it, {HOW_TO_REMOVE}",
+            Subcommand::StateMoveTo.command().in_directory("DIR")
+        );
         if self.branch.is_none() {
             help.push_str("\nif this branch is older than that root, merge the newer code");
         }
         let error = Diagnostic::error(CODE, summary)
             .with_detail("Their objects may still exist. pravo leaves them alone.");
-        Error::of(error.with_help(help))
+        DeletedRoot {
+            name,
+            error: Error::of(error.with_help(help)),
+            addresses,
+        }
     }
 
-    fn unreadable_error(&self, directory: &Path, cause: &Error) -> Error {
+    fn unreadable(&self, directory: &Path, cause: &Error) -> DeletedRoot {
         let name = self.name_of(directory);
         let summary = format!("{name} is gone, and pravo cannot tell whether it has left objects");
         let error = Diagnostic::error(CODE, summary).with_detail(cause.reason());
-        Error::of(error.with_help(message!(
-            "{HOW_TO_REMOVE}\nif its state is gone for good, add '!{name}' to the pattern"
-        )))
+        let help =
+            format!("{HOW_TO_REMOVE}\nif its state is gone for good, add '!{name}' to the pattern");
+        DeletedRoot {
+            name,
+            error: Error::of(error.with_help(help)),
+            addresses: BTreeSet::new(),
+        }
     }
 
     /// The name that a root in `directory` has in this run.

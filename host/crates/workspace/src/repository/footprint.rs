@@ -3,14 +3,15 @@
 //! Nothing here opens a state or starts a provider. In doubt, the root counts as affected.
 
 use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use pravo_diag::{SourceMap, codes};
 use pravo_model::Value;
 use pravo_model::capability::Allow;
 use pravo_model::settings::RootSettings;
-use pravo_protected::names;
-use pravo_registry::{LockFile, lock};
+use pravo_protected::{Kind, names};
+use pravo_registry::lock;
 use pravo_specification::Root;
 use pravo_specification::load::ReadPaths;
 
@@ -60,7 +61,13 @@ pub(super) fn affects_root(
         // The branch may be the cause.
         Err(_) => true,
     };
-    are_policies_affected || touches(changes, loader, &inputs_of_providers(loader))
+    let may_name_change = may_be_named(changes, root.sources());
+    are_policies_affected
+        || touches(
+            changes,
+            loader,
+            &inputs_of_providers(loader, may_name_change),
+        )
 }
 
 /// Whether `changes` can be the reason why a root cannot be parsed, or may matter once it can.
@@ -123,15 +130,41 @@ pub(super) fn affects_any_stage_file(changes: &ChangedFiles, loader: &Loader) ->
     touches(changes, loader, &read)
 }
 
-/// What the lock file lets the providers read.
-fn inputs_of_providers(loader: &Loader) -> ReadPaths {
+/// Whether a resource may name a changed file. Finding that out takes the providers' schemas and an
+/// evaluation, which the usual branch does not need: no provider gets a lock file or variables, and
+/// code is uploaded or packed only as a part of a directory that the root names.
+fn may_be_named(changes: &ChangedFiles, sources: &SourceMap) -> bool {
+    let is_mentioned = |name: &OsStr| {
+        let name = name.to_string_lossy();
+        sources
+            .iter()
+            .any(|(_, source)| source.text().contains(&*name))
+    };
+    changes.paths.iter().any(|path| {
+        let name = path.file_name().unwrap_or_default();
+        let directory = path
+            .parent()
+            .and_then(|parent| parent.strip_prefix(&changes.top).ok());
+        if is_code(name) {
+            directory.is_none_or(|directory| directory.iter().any(is_mentioned))
+        } else {
+            name != lock::FILE && names::kind(name) != Some(Kind::Variables)
+        }
+    })
+}
+
+/// Whether a file with this name is a part of a package or a module.
+pub(super) fn is_code(name: &OsStr) -> bool {
+    names::is_cue(name) || names::is_module_file(name)
+}
+
+/// What the lock file lets the providers read, and with `searches_resources`, the files that the
+/// resources name.
+fn inputs_of_providers(loader: &Loader, searches_resources: bool) -> ReadPaths {
     let directory = loader.directory();
     let mut read = ReadPaths::default();
-    let lock = match loader.read_lock() {
-        Ok(lock) => lock.unwrap_or_default(),
-        // The lock file is unchanged, so the root was just as broken before.
-        Err(_) => LockFile::default(),
-    };
+    // The lock file is unchanged, so a root that cannot read it was just as broken before.
+    let lock = loader.read_lock().ok().flatten().unwrap_or_default();
 
     for grants in lock.grants() {
         let paths = grants.fs.iter().map(|grant| grant.path.as_str());
@@ -156,7 +189,7 @@ fn inputs_of_providers(loader: &Loader) -> ReadPaths {
     let mut tops = lock
         .binaries()
         .filter_map(|one| one.input_directory.as_ref());
-    if let Some(top) = tops.next() {
+    if searches_resources && let Some(top) = tops.next() {
         read.merge(named_paths(loader, &directory.join(top.as_str())));
     }
     read
@@ -210,8 +243,7 @@ fn touches(changes: &ChangedFiles, loader: &Loader, read: &ReadPaths) -> bool {
     changes.paths.iter().any(|changed| {
         let name = changed.file_name().unwrap_or_default();
         let parent = changed.parent().unwrap_or(changed);
-        let is_cue = names::is_cue(name) && !name.to_string_lossy().ends_with("_test.cue");
-        let is_code = is_cue || names::is_module_file(name);
+        let is_code = is_code(name) && !name.to_string_lossy().ends_with("_test.cue");
 
         // A changed link or submodule stands for everything below it.
         let is_above = |set: &BTreeSet<PathBuf>| {

@@ -109,6 +109,10 @@ struct RepositoryRoot {
     is_named: bool,
     /// Whether `--since` plans the root only if an output that it reads changes.
     is_mere_reader: bool,
+    /// Whether `--since` has found that another root reads this one.
+    has_readers: bool,
+    /// Whether it has no stages, and `--since` plans it for the readers in the run's stage.
+    is_shared_publisher: bool,
     /// Whether it has `$settings.removed`.
     is_removed: bool,
     moved_from: Vec<DeclaredMove>,
@@ -290,6 +294,12 @@ impl Repository {
         roots.map(|root| (root.name.as_str(), root.loader.requested_stage()))
     }
 
+    /// Whether a plan with the same `--since` opens this root, whichever outputs change.
+    pub fn is_sure_to_open(&self, name: &str) -> bool {
+        let root = self.index_of(name).and_then(|index| self.roots.get(index));
+        root.is_some_and(|root| !root.is_mere_reader)
+    }
+
     /// The name of each root, with the names of the roots that it reads.
     pub fn dependencies(&self) -> impl Iterator<Item = (&str, Vec<String>)> {
         let roots = self.roots.iter().enumerate();
@@ -383,6 +393,8 @@ impl RepositoryRoot {
             reads: BTreeSet::new(),
             is_named: false,
             is_mere_reader: false,
+            has_readers: false,
+            is_shared_publisher: false,
             is_removed: false,
             moved_from: Vec::new(),
             remembered: None,

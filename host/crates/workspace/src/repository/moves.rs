@@ -141,6 +141,33 @@ impl Repository {
         Ok(())
     }
 
+    /// Fails if a root removes a resource at an address that another root says it takes over from
+    /// elsewhere, and that other root would create it or has no plan. The entry probably names the
+    /// wrong root, which the real source cannot notice.
+    pub(super) fn check_unmatched_moves(&self, reviews: &[RootReview]) -> Result<(), Error> {
+        for target in reviews {
+            let root = self
+                .index_of(&target.name)
+                .and_then(|index| self.roots.get(index));
+            let has_plan = matches!(target.status, RootStatus::Changes | RootStatus::Unchanged);
+            for declared in root.iter().flat_map(|root| &root.moved_from) {
+                let is_created = target.created.iter().any(|one| declared.to.contains(one));
+                let is_due = target.moves.iter().any(|one| one.to == declared.to);
+                if is_due || (has_plan && !is_created) {
+                    continue;
+                }
+
+                for other in reviews.iter().filter(|other| other.name != target.name) {
+                    let mut dropped = other.dropped.iter();
+                    if let Some(address) = dropped.find(|one| declared.from.contains(one)) {
+                        return Err(wrong_source(address, &other.name, &target.name, declared));
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Makes the reviewed moves that are still due, and returns the roots that lack one of theirs.
     pub(super) fn make_moves(
         &self,
@@ -194,7 +221,10 @@ impl Repository {
         let failed: Vec<&RepositoryRoot> = failed.filter_map(root_of).collect();
 
         let mut targets = BTreeMap::new();
-        let creating = plan.roots.iter().filter(|review| review.summary.add > 0);
+        let creating = plan
+            .roots
+            .iter()
+            .filter(|review| !review.created.is_empty());
         for target in creating.filter_map(root_of) {
             let is_source = |root: &&&RepositoryRoot| {
                 let mut sources = target.moved_from.iter().map(|one| &one.source);
@@ -248,4 +278,15 @@ fn move_error(source: &str, declared: &DeclaredMove, mut cause: Error) -> Error 
         .with_help("if every stage has had this move, remove it from $settings.moved_from");
     cause.diagnostics.insert(0, error);
     cause
+}
+
+fn wrong_source(address: &Address, owner: &str, target: &str, declared: &DeclaredMove) -> Error {
+    let summary = format!(
+        "{address} in {owner} would be removed, while {target} takes over {} from {}",
+        declared.from, declared.source_name
+    );
+    Error::of(Diagnostic::error("roots.move", summary).with_help(format!(
+        "if it has moved from {owner}, correct root in $settings.moved_from in {target}\n\
+         if every stage has had that move, remove the entry"
+    )))
 }

@@ -7,7 +7,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use pravo_diag::{Diagnostic, codes};
 use pravo_engine::ConfirmedAccounts;
 use pravo_engine::Plan;
-use pravo_model::plan::Summary;
+use pravo_model::Address;
+use pravo_model::plan::{Action, Summary};
+use pravo_model::specification::Kind;
 use pravo_state::ReusedRead;
 use serde::{Deserialize, Serialize};
 
@@ -69,6 +71,15 @@ pub struct RootReview {
     /// Whether the root has `$settings.removed`.
     #[serde(default)]
     pub is_removed: bool,
+    /// Whether the root has no stages, and is in the plan of a stage only because of `--since`.
+    #[serde(default)]
+    pub is_shared_publisher: bool,
+    /// The resources that its plan creates without replacing an object.
+    #[serde(skip)]
+    pub(super) created: Vec<Address>,
+    /// The resources whose records its plan removes.
+    #[serde(skip)]
+    pub(super) dropped: Vec<Address>,
     /// Whether the root has no code any longer. Its status is then `Failed`.
     #[serde(skip)]
     pub is_deleted: bool,
@@ -199,17 +210,8 @@ impl Repository {
             .left_out
             .sort_by(|one, other| one.root.cmp(&other.root));
         self.check_deletions(&roots)?;
-
-        for deleted in self.deleted_roots()? {
-            let review = RootReview {
-                name: deleted.name,
-                status: RootStatus::Failed,
-                is_deleted: true,
-                ..RootReview::default()
-            };
-            observer.planned(&review, Err(&deleted.error));
-            roots.push(review);
-        }
+        self.check_unmatched_moves(&roots)?;
+        self.add_deleted_roots(&mut roots, observer)?;
         Ok(RepositoryPlan {
             scope,
             roots,
@@ -362,10 +364,12 @@ impl Repository {
             }
         }
 
+        let root = self.roots.get(index);
         let name = self.names([index]).concat();
         RootReview {
             moves: self.pending_moves().of_root(&name),
-            is_removed: self.roots.get(index).is_some_and(|root| root.is_removed),
+            is_removed: root.is_some_and(|root| root.is_removed),
+            is_shared_publisher: root.is_some_and(|root| root.is_shared_publisher),
             name,
             publishers: self.names(publishers),
             known_after_apply,
@@ -412,6 +416,16 @@ impl RootReview {
         self.changed_outputs = plan.published().len() + plan.outputs().len();
         self.output_effect = OutputEffect::of(plan);
         self.held_back = checked.held_back().len();
+
+        let changes = plan.document.changes.iter();
+        for change in changes.filter(|change| change.kind == Kind::Resource) {
+            match change.action {
+                Action::Create => self.created.push(change.address.clone()),
+                Action::Delete | Action::Forget => self.dropped.push(change.address.clone()),
+                _ => {}
+            }
+        }
+
         self.has_stage_file = plan
             .provenance()
             .is_some_and(|one| !one.stage_files.is_empty());

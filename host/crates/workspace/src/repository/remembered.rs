@@ -1,8 +1,10 @@
 //! What each state remembers of the other roots, so that a fresh clone can find the state of a root
 //! whose directory has been deleted. Credentials are never stored: another root lends its own.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use pravo_model::Address;
 use pravo_model::settings::{KeySource, Location, StateSettings};
 use pravo_model::specification::Kind;
 use pravo_model::state::{Annotation, AnnotationKey, StateView};
@@ -224,49 +226,61 @@ impl<'a> RememberedState<'a> {
         identities
     }
 
-    /// How many resources have a record, or a create that was interrupted.
-    pub(super) fn count_resources(&self) -> Result<usize, Error> {
+    /// The resources that have a record, or a create that was interrupted.
+    pub(super) fn resources(&self) -> Result<BTreeSet<Address>, Error> {
         if let (Some(backend), Some(workspace)) = (&self.backend, &self.root.synced_workspace) {
-            return self.count_in_tfstate(backend, workspace);
+            return self.resources_in_tfstate(backend, workspace);
         }
-        if self.root.synced_workspace.is_some()
-            && matches!(self.settings.location, Location::File(_))
-        {
+        let is_file = matches!(self.settings.location, Location::File(_));
+        if self.root.synced_workspace.is_some() && is_file {
             self.lender
                 .trust()
                 .require_review("read Terraform's state")?;
         }
 
-        let count = self.count_in_store();
+        let resources = self.resources_in_store();
         self.state.discard_cache();
-        count
+        resources
     }
 
-    fn count_in_store(&self) -> Result<usize, Error> {
+    fn resources_in_store(&self) -> Result<BTreeSet<Address>, Error> {
         // A state that has moved to another store is a copy of what is there.
         if self.state.has_moved() {
-            return Ok(0);
+            return Ok(BTreeSet::new());
         }
         let view = self.state.inspect()?;
-        let heads = view.heads()?;
-        let recorded = heads.iter().filter(|(_, head)| head.kind == Kind::Resource);
-        Ok(recorded.count().max(view.intents()?.len()))
+        let heads = view.heads()?.into_iter();
+        let recorded = heads.filter(|(_, head)| head.kind == Kind::Resource);
+        let interrupted = view.intents()?.into_iter().map(|intent| intent.address);
+        Ok(recorded
+            .map(|(address, _)| address)
+            .chain(interrupted)
+            .collect())
     }
 
-    fn count_in_tfstate(&self, backend: &Backend, workspace: &str) -> Result<usize, Error> {
+    fn resources_in_tfstate(
+        &self,
+        backend: &Backend,
+        workspace: &str,
+    ) -> Result<BTreeSet<Address>, Error> {
         let source = self
             .lender
             .open_backend(backend, workspace)
             .map_err(Error::of)?;
         let Some(text) = blocking(|| source.find())? else {
-            return Ok(0);
+            return Ok(BTreeSet::new());
         };
-        let records =
-            pravo_tfstate::records(&text).map_err(|why| Error::message("tfstate.format", why))?;
-        Ok(records
-            .iter()
-            .filter(|one| one.kind == Kind::Resource)
-            .count())
+
+        let unreadable = |why: String| Error::message("tfstate.format", why);
+        let mut addresses = BTreeSet::new();
+        for record in pravo_tfstate::records(&text).map_err(unreadable)? {
+            if record.kind == Kind::Resource {
+                let address = record.places.into_iter().next();
+                let why = || unreadable(format!("{} has no address in pravo", record.name));
+                addresses.insert(address.ok_or_else(why)?);
+            }
+        }
+        Ok(addresses)
     }
 }
 

@@ -94,6 +94,10 @@ pub(super) fn select(
         )
     });
     let is_destroy = task == RepositoryTask::Destroy;
+    // Shared roots may read each other, or move resources, so either all are planned or none.
+    let plans_shared_roots = staged.iter().any(|one| {
+        one.root.has_readers && !one.is_new && one.own.as_ref().is_some_and(|own| !own.has_stages())
+    });
     for one in staged {
         let mut root = one.root;
         root.loader = one.share.loader;
@@ -103,6 +107,10 @@ pub(super) fn select(
             Some(OwnStage::Named(_)) if stage.is_some() && !is_named => None,
             Some(OwnStage::Named(_) | OwnStage::Unchosen(_)) => Some(LeftOutReason::OtherStages),
             Some(_) if stage.is_some() && one.is_new => Some(LeftOutReason::New),
+            Some(_) if stage.is_some() && plans_shared_roots => {
+                root.is_shared_publisher = true;
+                None
+            }
             Some(_) if stage.is_some() => Some(LeftOutReason::NoStages),
             // Whatever chooses the states of the other roots may stand for a stage.
             Some(OwnStage::Shared) if is_destroy && has_other_states && !wants_shared => {

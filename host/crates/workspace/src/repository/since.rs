@@ -3,19 +3,21 @@
 //! A root is planned if the branch has changed one of [its files](super::footprint), or if it takes
 //! part in a move with such a root. A root that reads one of those stays in the run as a *mere
 //! reader*, which is opened only if the plan of a publisher changes an output.
+//!
+//! Such a plan is never applied. So a run in a stage can also plan the shared roots, and show what
+//! their new outputs will do to that stage.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use pravo_model::settings::RootSettings;
-use pravo_protected::names;
 use pravo_specification::Root;
 use pravo_terraform::remote_state::TYPE_NAME;
 
 use super::discovery::has_code;
 use super::footprint::{
-    affects_any_stage_file, affects_root, affects_unreadable_root, is_undecided,
+    affects_any_stage_file, affects_root, affects_unreadable_root, is_code, is_undecided,
 };
 use super::inspection::{declared_data_sources, has_outputs, owned_states, terraform_state_in};
 use super::schedule::in_parallel;
@@ -47,6 +49,8 @@ struct RootSurvey {
     may_have_stage: bool,
     is_changed: bool,
     has_outputs: bool,
+    /// Whether another root reads it, or may. Only known for the roots that the branch can affect.
+    has_readers: bool,
     /// The states in `$settings.roots`.
     reads: BTreeSet<StateIdentity>,
     /// Whether the code names the data source that reads other states.
@@ -101,6 +105,7 @@ pub(super) fn narrow(
     for (index, (mut root, survey)) in roots.into_iter().zip(surveys).enumerate() {
         if let Some(involvement) = involved.get(&index) {
             root.is_mere_reader = *involvement == Involvement::Reader;
+            root.has_readers = survey.has_readers;
             root.reads = survey.reads;
             affected.push(root);
             continue;
@@ -132,6 +137,7 @@ fn involved_roots(
         .collect();
     let mut involved = BTreeMap::new();
     let mut are_reads_known = false;
+    let mut has_undecided_reader = false;
 
     while let Some((index, involvement)) = open.pop() {
         if involved
@@ -146,8 +152,13 @@ fn involved_roots(
         let has_outputs = surveys.get(index).is_some_and(|one| one.has_outputs);
         if has_outputs && !are_reads_known {
             are_reads_known = true;
-            let undecided = add_remote_states(surveys, parallelism)?.into_iter();
-            open.extend(undecided.map(|index| (index, Involvement::Changed)));
+            let undecided = add_remote_states(surveys, parallelism)?;
+            has_undecided_reader = !undecided.is_empty();
+            open.extend(
+                undecided
+                    .into_iter()
+                    .map(|index| (index, Involvement::Changed)),
+            );
         }
 
         let Some(root) = surveys.get(index) else {
@@ -158,12 +169,18 @@ fn involved_roots(
         if has_outputs {
             owned = owned_states(&root.loader).unwrap_or_default();
         }
+        let mut has_readers = has_outputs && has_undecided_reader;
         for (other_index, other) in surveys.iter().enumerate() {
             if root.takes_from(other) || other.takes_from(root) {
                 open.push((other_index, involvement));
-            } else if owned.iter().any(|state| other.reads.contains(state)) {
-                open.push((other_index, Involvement::Reader));
             }
+            if owned.iter().any(|state| other.reads.contains(state)) {
+                open.push((other_index, Involvement::Reader));
+                has_readers = true;
+            }
+        }
+        if let Some(root) = surveys.get_mut(index) {
+            root.has_readers = has_readers;
         }
     }
     Ok(involved)
@@ -198,14 +215,10 @@ fn add_unsynced_publishers(surveys: &[RootSurvey], involved: &mut BTreeMap<usize
 }
 
 fn deleted_directories(changes: &ChangedFiles) -> BTreeSet<PathBuf> {
-    let is_code = |file: &&PathBuf| {
-        let name = file.file_name().unwrap_or_default();
-        names::is_cue(name) || names::is_module_file(name)
-    };
-    let parents = changes
+    let code = changes
         .deleted()
-        .filter(is_code)
-        .filter_map(|file| file.parent());
+        .filter(|file| file.file_name().is_some_and(is_code));
+    let parents = code.filter_map(|file| file.parent());
     let mut directories: BTreeSet<PathBuf> = parents.map(Path::to_owned).collect();
     directories.retain(|directory| !has_code(directory));
     directories
@@ -218,6 +231,7 @@ impl RootSurvey {
             may_have_stage: true,
             is_changed: false,
             has_outputs: false,
+            has_readers: false,
             reads: BTreeSet::new(),
             names_remote_state: false,
             move_sources: Vec::new(),

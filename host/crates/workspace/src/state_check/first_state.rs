@@ -3,6 +3,7 @@
 use pravo_diag::{AdvisedCommand, Diagnostic, Message, Subcommand, message};
 use pravo_model::settings::StateSettings;
 use pravo_model::state::{StateStore as _, StateView};
+use pravo_state::Trace;
 
 use super::{CheckPurpose, Finding, KnownStates, StateCheck, TfstateLookup, decide, files};
 use crate::base::advice::link_as_terraform;
@@ -147,6 +148,13 @@ impl StateCheck<'_> {
         let mut facts = self.facts_to_open(view, &KnownStates::read(&self.loader.context))?;
         facts.terraform = TfstateLookup::Absent;
         facts.surroundings.has_asked_backend = true;
+        // A command that adds a stage has just read the other stages, which has left their caches.
+        if self.loader.purpose.allows_new_workspace {
+            facts
+                .surroundings
+                .traces
+                .retain(|trace| *trace != Trace::Cache);
+        }
         let purpose = CheckPurpose::Open {
             is_importing: false,
         };

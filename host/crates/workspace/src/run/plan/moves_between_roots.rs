@@ -16,6 +16,7 @@ use pravo_state::AssumedChanges;
 
 use super::provenance::relative_to;
 use crate::base::reporter::LogReporter;
+use crate::per_root::own_stage::own_stage;
 use crate::per_root::share::{parse_leniently, share_of};
 use crate::root::moved_from::{
     DeclaredMove, declared_moves, directories_declaring_moves, has_text,
@@ -79,6 +80,22 @@ impl MoveCheck<'_> {
             let help = "correct the path, or restore that root until every stage has been applied\n\
                         if they all have been, remove this entry";
             return Err(self.error_at(arrival, summary, help.into()));
+        }
+
+        if self.stage().is_none()
+            && !has_records(self.state, &arrival.to)?
+            && self.has_stages(&arrival.source)?
+        {
+            let summary =
+                format!("{first} moves here from {source}, which has stages, unlike this root");
+            let create = Subcommand::StateCreate
+                .with_flag(Flag::Stage)
+                .with_word("NAME");
+            let help = message!(
+                "give this root the same stages, in $settings.stages or with {}",
+                create
+            );
+            return Err(self.error_at(arrival, summary, help));
         }
 
         let Some(source_state) = self.state_of(&arrival.source)? else {
@@ -232,6 +249,11 @@ impl MoveCheck<'_> {
         }
         let state = share.loader.open_state()?.into_store().without_warnings();
         Ok(Some(state.assuming(AssumedChanges::default()).view()?))
+    }
+
+    fn has_stages(&self, directory: &Path) -> Result<bool, Error> {
+        let loader = share_of(&self.loader_of(directory)?)?.loader;
+        Ok(own_stage(&loader, &parse_leniently(&loader)?)?.has_stages())
     }
 
     /// A loader for another root, which asks for the stage of this one.
