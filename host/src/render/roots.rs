@@ -103,6 +103,7 @@ impl TableRow {
         match root.outcome {
             RootOutcome::Applied => Self::remark(name, "applied").with_counts(root.summary),
             RootOutcome::Unchanged => Self::remark(name, "no changes"),
+            RootOutcome::Failed if root.is_deleted => Self::deleted(name),
             RootOutcome::Failed => Self::failed(name, root.summary),
             RootOutcome::NotApproved => {
                 Self::problem(name, "not applied, because its changes were not reviewed")
@@ -351,6 +352,9 @@ pub(crate) fn results_text(
                  those that exist, and {next} with --retry-all.",
                 some_of(&uncertain, MOST_NAMED)
             )
+        } else if results.iter().any(|root| root.is_deleted) {
+            // Leaving that root out could create its objects again under another name.
+            "To finish, follow the help above.".to_owned()
         } else if !unplanned.is_empty() {
             let names = some_of(&unplanned, MOST_NAMED);
             let fix =

@@ -112,6 +112,10 @@ fn a_root_that_was_renamed_with_its_state_does_not_create_its_objects_again() {
     let statuses = final_statuses(&repository, APPLY, 1);
     assert_eq!(statuses, "post:skipped web:unchanged mail:failed");
     assert_eq!(addresses(&repository, "post"), "");
+    repository
+        .pravo(APPLY)
+        .exits(1)
+        .prints(&["To finish, follow the help above."]);
 }
 
 #[test]
@@ -165,6 +169,17 @@ fn a_state_in_a_database_is_opened_with_the_password_of_another_root() {
     checkout(&["mail", "web"]).pravo(APPLY).exits(0);
     let ran = checkout(&["web"]).pravo("plan ./...").exits(1);
     ran.says(&[GONE, "postgres:mail has 1 resource"]);
+
+    // A state alone does not make pravo log in anywhere.
+    let mixed = checkout(&["mail"]);
+    write_cue(&mixed, "local", &[], "main: #Data");
+    mixed.pravo("init ./... --approve").exits(0);
+    mixed
+        .pravo("apply --roots local --roots mail --auto-approve")
+        .exits(0);
+    delete(&mixed, "mail");
+    let ran = mixed.pravo("plan ./...").exits(1);
+    ran.says(&["no root of this run has its state on the same server"]);
 }
 
 #[test]

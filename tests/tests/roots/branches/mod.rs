@@ -112,6 +112,34 @@ fn the_review_of_a_stage_shows_what_a_shared_root_does_to_that_stage() {
 }
 
 #[test]
+fn a_project_without_workspaces_is_a_shared_root_too() {
+    if program("git").is_none() {
+        return;
+    }
+    let repository = Sandbox::new();
+    repository.write("network/main.tf", "output \"vpc\" { value = \"one\" }");
+    let server = r#"resource "terraform_data" "server" {
+  triggers_replace = data.terraform_remote_state.network.outputs.vpc
+}"#;
+    repository.write("shop/main.tf", remote_state("network") + server);
+    repository.pravo("init ./... --approve").exits(0);
+    repository
+        .pravo("state create --roots shop --stage prod")
+        .exits(0);
+    for option in ["--no-stage", "--stage prod"] {
+        repository.pravo(&format!("{APPLY} {option}")).exits(0);
+    }
+    branch_off(&repository);
+
+    change_input(&repository, "network/main.tf");
+    let planned = repository.pravo(&format!("{PLAN} --stage prod")).exits(0);
+    planned.prints(&[
+        "terraform_data.server (terraform_data) must be replaced",
+        "shared by all stages",
+    ]);
+}
+
+#[test]
 fn a_fresh_clone_needs_no_access_to_the_backend_of_a_root_that_it_has_to_install() {
     if program("git").is_none() {
         return;

@@ -45,6 +45,8 @@ pub struct RootResult {
     pub summary: Summary,
     /// Whether its plan for the review has failed, so that repeating the command cannot help.
     pub has_plan_errors: bool,
+    /// Whether its code is gone, although it may have objects.
+    pub is_deleted: bool,
     /// Whether it has an interrupted create, about which the user has to decide first.
     pub has_uncertain_create: bool,
 }
@@ -102,6 +104,7 @@ impl RootResult {
             waits_for: Vec::new(),
             summary: Summary::default(),
             has_plan_errors: review.status == RootStatus::Failed,
+            is_deleted: review.is_deleted,
             has_uncertain_create: false,
         }
     }

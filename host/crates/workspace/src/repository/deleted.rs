@@ -208,7 +208,8 @@ impl Repository {
         if let Some(known) = self.memory().ownerless.get(&root.key()) {
             return known.clone();
         }
-        let resources = RememberedState::open(root, lender).and_then(|state| {
+        let resources = self.lender_for(root, lender).and_then(|lender| {
+            let state = RememberedState::open(root, &lender)?;
             let identities = state.identities();
             let mut owners = identities.iter().filter_map(|one| self.links.owner_of(one));
             if owners.any(|owner| owner.directory() != root.directory) {
@@ -227,6 +228,35 @@ impl Repository {
             .ownerless
             .insert(root.key(), resources.clone());
         resources
+    }
+
+    /// The root whose login opens a remembered state: `preferred`, or else one on the same server.
+    /// Whoever can write a state must not be able to send the job's credentials to a new server.
+    fn lender_for(&self, root: &RememberedRoot, preferred: &Loader) -> Result<Loader, Error> {
+        let servers = root.servers();
+        if servers.is_empty() {
+            return Ok(preferred.clone());
+        }
+
+        let of_run = self.roots.iter().map(|root| &root.loader);
+        let shared = self.links.left_out.get().into_iter().flatten();
+        let unchanged = self
+            .branch
+            .iter()
+            .flat_map(|branch| &branch.unchanged_in_stage);
+        let mut lenders = std::iter::once(preferred)
+            .chain(of_run)
+            .chain(shared.map(|(_, (_, loader))| loader))
+            .chain(unchanged);
+        lenders
+            .find(|lender| {
+                RememberedRoot::of_loader(lender)
+                    .is_some_and(|own| servers.is_subset(&own.servers()))
+            })
+            .cloned()
+            .ok_or_else(|| {
+                Error::message(CODE, "no root of this run has its state on the same server")
+            })
     }
 
     /// Whether any other directory of the checkout uses one of these states.

@@ -12,6 +12,7 @@ use pravo_specification::Root;
 use pravo_state::{State, TerraformBackend};
 use pravo_tfstate::{Backend, BackendKind};
 use serde::{Deserialize, Serialize};
+use url::Url;
 
 use crate::base::blocking::blocking;
 use crate::loader::backend::adjacent::AdjacentStore as _;
@@ -94,6 +95,41 @@ impl RememberedRoot {
         let file = remembered.state_file();
         let is_inside = file.is_some_and(|file| file.starts_with(directory));
         (!is_inside).then_some(remembered)
+    }
+
+    /// Like [`Self::of`], for a root that has not been loaded. `None` also if it has errors.
+    pub(super) fn of_loader(loader: &Loader) -> Option<Self> {
+        let state = loader.state_settings().ok()?.settings;
+        Self::of(loader, &loader.parse_for_settings().ok()?, &state)
+    }
+
+    /// The servers that opening the state would log in to, apart from a cloud's own and those that
+    /// the environment names.
+    pub(super) fn servers(&self) -> BTreeSet<String> {
+        let mut servers = BTreeSet::new();
+        match &self.location {
+            Location::File(_) => {}
+            Location::S3(bucket) | Location::Gcs(bucket) | Location::Azure(bucket) => {
+                servers.extend(bucket.endpoint.clone());
+            }
+            Location::Postgres { url, .. } => {
+                servers.extend(url.iter().chain(&self.database).cloned())
+            }
+        }
+
+        let Some(backend) = &self.backend else {
+            return servers;
+        };
+        for (name, value) in &backend.settings {
+            if name.contains("endpoint") || name == "conn_str" {
+                servers.insert(value.to_string());
+            } else if name.ends_with("address") {
+                // Each state of the backend `http` has a path of its own.
+                let url = value.as_str().and_then(|text| Url::parse(text).ok());
+                servers.extend(url.map(|url| url.origin().ascii_serialization()));
+            }
+        }
+        servers
     }
 
     /// The roots that the state of the root in `directory` remembers.

@@ -94,9 +94,7 @@ impl Repository {
         let owners = in_parallel(&shared, self.parallelism, |one| {
             let loader = base.for_root_at(Path::new(&one.root)).ok()?;
             let loader = share_of(&loader).ok()?.loader;
-            let state = loader.state_settings().ok()?.settings;
-            let root = loader.parse_for_settings().ok()?;
-            let remembered = RememberedRoot::of(&loader, &root, &state);
+            let remembered = RememberedRoot::of_loader(&loader);
             Some((
                 owned_states(&loader).ok()?,
                 one.root.clone(),

@@ -164,10 +164,9 @@ fn involved_roots(
         let Some(root) = surveys.get(index) else {
             continue;
         };
-        // The readers of a root whose errors hide its states cannot be planned anyway.
         let mut owned = Vec::new();
         if has_outputs {
-            owned = owned_states(&root.loader).unwrap_or_default();
+            owned = root.possible_states();
         }
         let mut has_readers = has_outputs && has_undecided_reader;
         for (other_index, other) in surveys.iter().enumerate() {
@@ -311,6 +310,26 @@ impl RootSurvey {
                 .filter_map(|config| selected_state(&self.loader.context, config))
                 .collect(),
         )
+    }
+
+    /// The states that the root may own in this run. A project that does not list its stages may
+    /// turn out to be a shared one. If errors hide the states, no reader can be planned anyway.
+    fn possible_states(&self) -> Vec<StateIdentity> {
+        let mut states = owned_states(&self.loader).unwrap_or_default();
+        if self.may_have_stage
+            && self
+                .loader
+                .listed_stages()
+                .is_ok_and(|names| names.is_empty())
+        {
+            let shared = self.loader.without_selection();
+            states.extend(
+                shared
+                    .and_then(|loader| owned_states(&loader))
+                    .unwrap_or_default(),
+            );
+        }
+        states
     }
 
     fn takes_from(&self, other: &Self) -> bool {
