@@ -27,7 +27,7 @@ fn repository() -> Sandbox {
     write_cue(&repository, "web", &[], WEB);
     write_cue(&repository, "dns", &[], "zone: #Data");
     repository.write("db/main.tf", DB);
-    repository.write("web/env/dev.tfvars", "size = 1\n");
+    repository.write("web/env/dev.tfvars", "# one\rsize = 1\r");
     repository.write(
         "web/env/prod.tfvars",
         "\u{feff}size = -3 # few\r\nname = \"a b\"\r\n",

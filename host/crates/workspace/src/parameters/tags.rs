@@ -130,7 +130,9 @@ fn from_data(format: Format, text: &str) -> Result<Tags, String> {
 
 /// Parses one of Terraform's files of variables that has only strings, numbers and booleans.
 fn from_tfvars(text: &str) -> Result<Tags, String> {
-    let attributes = syntax::parse(FileId(0), text)
+    // Any line end is accepted, as in the other formats.
+    let text = text.replace("\r\n", "\n").replace('\r', "\n");
+    let attributes = syntax::parse(FileId(0), &text)
         .and_then(|body| body.attributes())
         .map_err(|error| {
             let start = error.labels.first().map_or(0, |label| label.span.start);
