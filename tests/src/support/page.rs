@@ -19,8 +19,14 @@
 //! Readers paste the manual's blocks, so those leave pravo's questions on. After the comment
 //! `<!-- confirmed -->`, a block runs with `--approve` and `--auto-approve`. Set-up that only the test
 //! needs goes between the lines `<!--` and `-->`, where its blocks run like any others.
+//!
+//! A terminal gets a shorter plan than a pipe. After the comment `<!-- terminal -->`, a block prints
+//! to a terminal that has no colours, no progress line and no limit on its width.
 
 use std::fmt::{self, Write as _};
+use std::fs::File;
+use std::io::Read as _;
+use std::os::fd::OwnedFd;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -57,6 +63,8 @@ pub struct Block {
     pub text: String,
     /// The line of its fence, from 1.
     pub line: usize,
+    /// Whether a script prints to a terminal instead of a pipe.
+    pub is_on_terminal: bool,
 }
 
 /// A page of documentation.
@@ -93,8 +101,10 @@ pub fn parse(text: &str) -> Result<Vec<Block>, String> {
     let mut lines = text.lines().enumerate();
     let mut varying: Vec<&str> = Vec::new();
     let mut is_confirmed = false;
+    let mut wants_terminal = false;
     while let Some((index, line)) = lines.next() {
         is_confirmed |= line.trim() == "<!-- confirmed -->";
+        wants_terminal |= line.trim() == "<!-- terminal -->";
         if let Some(list) = line.trim().strip_prefix("<!-- varies: ") {
             varying.extend(list.trim_end_matches(" -->").split(", "));
         }
@@ -125,6 +135,13 @@ pub fn parse(text: &str) -> Result<Vec<Block>, String> {
         if std::mem::take(&mut is_confirmed) {
             text = confirmed(&text);
         }
+        let is_on_terminal = std::mem::take(&mut wants_terminal);
+        if is_on_terminal && !matches!(action, Some(Action::Run(_))) {
+            return Err(format!(
+                "line {}: only a `sh run` block can run on a terminal",
+                index + 1
+            ));
+        }
         for value in std::mem::take(&mut varying) {
             if action != Some(Action::Output) || !text.contains(value) {
                 return Err(format!(
@@ -153,6 +170,7 @@ pub fn parse(text: &str) -> Result<Vec<Block>, String> {
                 action,
                 text,
                 line: index + 1,
+                is_on_terminal,
             });
         }
     }
@@ -334,7 +352,7 @@ impl Page {
                         .map_err(|error| fail(format!("{name}: {error}")))?;
                 }
                 Action::Run(code) => {
-                    let (status, output) = bash(&block.text, directory, environment)
+                    let (status, output) = bash(block, directory, environment)
                         .map_err(|error| fail(error.to_string()))?;
                     printed = output;
                     if status != *code {
@@ -356,31 +374,47 @@ impl Page {
     }
 }
 
-/// Runs a script with stdout and stderr in one pipe. If a signal kills it, the exit code is 128
-/// plus the signal.
+/// Runs a script with stdout and stderr in one pipe or terminal. If a signal kills it, the exit
+/// code is 128 plus the signal.
 fn bash(
-    script: &str,
+    block: &Block,
     directory: &Path,
     environment: &[(String, String)],
 ) -> std::io::Result<(i32, String)> {
-    use std::io::Read as _;
-    let (mut reader, writer) = std::io::pipe()?;
     let mut command = Command::new("bash");
     command
-        .args(["--noprofile", "--norc", "-c", &[PRELUDE, script].concat()])
+        .args([
+            "--noprofile",
+            "--norc",
+            "-c",
+            &[PRELUDE, &block.text].concat(),
+        ])
         .current_dir(directory)
-        .env_remove("BASH_ENV");
-    command
-        .stdin(Stdio::null())
-        .stdout(writer.try_clone()?)
-        .stderr(writer);
-    command.envs(environment.iter().map(|(name, value)| (name, value)));
+        .env_remove("BASH_ENV")
+        .envs(environment.iter().map(|(name, value)| (name, value)))
+        .stdin(Stdio::null());
+
+    let (mut reader, writer): (File, OwnedFd) = if block.is_on_terminal {
+        command.env("TERM", "dumb");
+        let (controller, device) = super::terminal::open_pair()?;
+        (controller, device.into())
+    } else {
+        let (reader, writer) = std::io::pipe()?;
+        (OwnedFd::from(reader).into(), writer.into())
+    };
+    command.stdout(writer.try_clone()?).stderr(writer);
     let mut child = command.spawn()?;
-    // The command still holds the pipe's write ends. Close them, so that reading stops when the
-    // script exits.
+    // The command still holds the write ends. Close them, so that reading stops when the script
+    // exits.
     drop(command);
+
     let mut output = Vec::new();
-    reader.read_to_end(&mut output)?;
+    match reader.read_to_end(&mut output) {
+        Ok(_) => {}
+        // Linux reports the end of a terminal as an error.
+        Err(error) if error.raw_os_error() == Some(libc::EIO) => {}
+        Err(error) => return Err(error),
+    }
     let status = child.wait()?;
     let signal = std::os::unix::process::ExitStatusExt::signal(&status);
     let code = status.code().unwrap_or_else(|| 128 + signal.unwrap_or(0));

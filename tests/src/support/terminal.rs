@@ -117,7 +117,7 @@ impl Terminal {
 /// Opens the test's and the command's end of a terminal. With `openpty`, the commands of other
 /// threads could inherit them and keep the terminal open.
 #[expect(unsafe_code, reason = "the standard library has no pseudo-terminals")]
-fn open_pair() -> io::Result<(File, File)> {
+pub(super) fn open_pair() -> io::Result<(File, File)> {
     static NAME_BUFFER: Mutex<()> = Mutex::new(());
     let mut options = File::options();
     options.read(true).write(true).custom_flags(libc::O_NOCTTY);
