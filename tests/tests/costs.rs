@@ -57,6 +57,9 @@ fn budget(job: &str, services: u64) -> Budget {
         },
         // `init` reads the state too, because removed instances need approvals for their objects.
         "cold CI: init, plan" => Budget { state: 5, ..plan },
+        // In CUE, `roles` is a field and not a declared output. The state is opened once to look for
+        // such an output, and again to evaluate the field.
+        "output" => Budget { state: 4, ..plan },
         _ => plan,
     }
 }
