@@ -98,8 +98,14 @@ impl CommandContext {
         }
     }
 
-    /// A loader with the tags, variables and limits of the command line.
+    /// A loader of the current root, with the tags, variables and limits of the command line.
     pub(crate) fn loader(&self, evaluation: &Evaluation) -> Loader {
+        self.loader_for_roots(evaluation).with_variables_for_root()
+    }
+
+    /// Like [`Self::loader`], for a command that goes on to other roots. What `-var` sets depends
+    /// on each of those roots.
+    pub(crate) fn loader_for_roots(&self, evaluation: &Evaluation) -> Loader {
         if self.has_parameters {
             return self.base.clone();
         }

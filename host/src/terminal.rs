@@ -309,7 +309,7 @@ impl Terminal {
             self.refusals.note_shown(diagnostics);
             locked(&self.remarks).extend(diagnostics.iter().filter_map(ProviderWarning::of));
             let text = diagnostics_text(
-                diagnostics,
+                &self.for_stream(diagnostics),
                 sources,
                 self.wording,
                 self.err,
@@ -317,6 +317,20 @@ impl Terminal {
             );
             self.write(false, &text);
         }
+    }
+
+    /// The diagnostics as stderr gets them. What a pipe gets when `prevent_destroy` refuses the
+    /// replacement of a CUE resource is fixed by `tests/acceptance/meta-fields.md`, and has no help.
+    fn for_stream(&self, diagnostics: &[Diagnostic]) -> Vec<Diagnostic> {
+        let mut diagnostics = diagnostics.to_vec();
+        if self.wording.addresses.is_none() && !std::io::stderr().is_terminal() {
+            for diagnostic in &mut diagnostics {
+                if diagnostic.cause == Some(pravo_diag::Cause::ProtectedReplacement) {
+                    diagnostic.help = Message::default();
+                }
+            }
+        }
+        diagnostics
     }
 
     /// Keeps a provider's warning until the end of an apply, when it can be folded with others. A

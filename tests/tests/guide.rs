@@ -73,9 +73,12 @@ fn the_guide_builds_a_provider() {
         .expect("the page can be read");
     let sandbox = Sandbox::new();
     sandbox.pravo("provider new example/greeting").exits(0);
+    // The page leaves out the unit tests at the end of the file.
+    let source = sandbox.read("greeting/src/lib.rs").unwrap();
+    let (without_tests, _) = source.split_once("\n#[cfg(test)]").unwrap();
     assert_eq!(
-        sandbox.read("greeting/src/lib.rs").as_deref(),
-        Some(block(&page, "rust")),
+        without_tests,
+        block(&page, "rust"),
         "the page shows another source"
     );
 

@@ -143,13 +143,30 @@ pages! {
 }
 
 /// The documents outside the manual whose links are checked.
-const OTHER_DOCUMENTS: [&str; 15] = [
+const OTHER_DOCUMENTS: [&str; 32] = [
     "README.md",
     "ARCHITECTURE.md",
     "CONTRIBUTING.md",
     "CHANGELOG.md",
     "SECURITY.md",
+    "host/LIMITS.md",
+    "host/crates/bundled/DIFFERENCES.md",
+    "host/crates/cue/DIFFERENCES.md",
     "host/crates/cue/README.md",
+    "host/crates/engine/PLANNING.md",
+    "host/crates/engine/RELATIONS.md",
+    "host/crates/legacy/LOCATIONS.md",
+    "host/crates/legacy/PERMISSIONS.md",
+    "host/crates/registry/TERRAFORM_PROVIDERS.md",
+    "host/crates/specification/EVALUATION.md",
+    "host/crates/state/COMPATIBILITY.md",
+    "host/crates/terraform/DIFFERENCES.md",
+    "host/crates/terraform/VERSIONS.md",
+    "host/crates/testing/README.md",
+    "host/crates/workspace/SERVING.md",
+    "host/crates/workspace/SEVERAL_ROOTS.md",
+    "host/crates/workspace/SYNCING.md",
+    "providers-wasm/kubernetes/README.md",
     "sdk/README.md",
     "sdk/go/README.md",
     "sdk/typescript/README.md",

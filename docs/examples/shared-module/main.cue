@@ -8,7 +8,7 @@ import (
 )
 
 _hosts: *"api.internal" | string @tag(hosts)
-_days:  *90 | int                @tag(days,type=int)
+_days:  *90 | int                @tag(days)
 
 authority: pki.#Authority & {name: "Example CA"}
 

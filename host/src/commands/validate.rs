@@ -56,9 +56,12 @@ pub(super) async fn run(context: &CommandContext, arguments: &Validate) -> Outco
         files: [arguments.roots.as_slice(), &arguments.files].concat(),
         ..arguments.clone()
     };
-    let loader = context.loader(&arguments.evaluation);
+    let loader = context.loader_for_roots(&arguments.evaluation);
     let checked = match only_root(context, arguments) {
-        Some(directory) => root(context, &loader.for_directory(&directory), arguments).await,
+        Some(directory) => {
+            let loader = loader.for_directory(&directory).with_variables_for_root();
+            root(context, &loader, arguments).await
+        }
         None => match Targets::find(&loader, &arguments.files) {
             Ok(targets) if !targets.roots.is_empty() => match arguments.placing.check(0) {
                 Ok(()) => return several::run(context, arguments, &targets).await,
@@ -67,7 +70,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Validate) -> Outco
             found => found
                 .and_then(|_| {
                     Loaded::from_arguments(
-                        &loader,
+                        &loader.clone().with_variables_for_root(),
                         &arguments.files,
                         Data::Apart,
                         &arguments.placing,

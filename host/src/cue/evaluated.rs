@@ -156,8 +156,7 @@ impl Evaluated {
     }
 
     fn exceeded(&self, limit: &LimitExceeded) -> Failure {
-        let diagnostic = Diagnostic::error("cue.limit", limit.to_string())
-            .with_help("raise it with --eval-steps or --eval-memory");
+        let diagnostic = Diagnostic::error("cue.limit", limit.to_string()).with_help(limit.help());
         let diagnostic = diagnostic.at_known(limit.span);
         Failure::new(vec![diagnostic], self.sources.clone())
     }

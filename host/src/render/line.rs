@@ -5,7 +5,7 @@ use std::iter;
 use std::ops::Range;
 
 use super::paint::{Color, Paint};
-use super::wrap::wrap_line;
+use super::wrap::{width, wrap_line, wrap_within_margin};
 
 /// What happens to a value or to an object.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -59,7 +59,7 @@ pub(super) struct Line {
     pub(crate) color: Option<Color>,
     /// The parts of the text that stand out on a terminal, from left to right.
     pub(crate) highlights: Vec<Highlight>,
-    /// Whether the text may be wrapped. A value never is, because that would change how it reads.
+    /// Whether the text is words that may be wrapped anywhere, and not a value.
     pub(crate) is_prose: bool,
 }
 
@@ -96,15 +96,29 @@ impl Line {
         });
     }
 
-    /// The line in colour. Prose is wrapped at `columns`, and continues further in.
+    /// The line in colour. Prose and long strings are wrapped at `columns`, and continue further in.
     pub(crate) fn wrapped(&self, paint: Paint, columns: Option<usize>) -> String {
         let line = self.painted(paint);
         match columns {
             Some(columns) if self.is_prose => {
                 wrap_line(&line, columns, &" ".repeat(self.indent + 4))
             }
+            Some(columns) if self.is_string_of_words() && width(&line) > columns => {
+                wrap_within_margin(&line, columns, &" ".repeat(self.indent + 6))
+            }
             _ => line,
         }
+    }
+
+    /// Whether this is an attribute whose string can be broken between words. A break stands for
+    /// one space, so a string with several spaces in a row is left whole.
+    fn is_string_of_words(&self) -> bool {
+        let value = self.text.split_once(" = \"").map(|(_, value)| value);
+        let Some(value) = value else {
+            return false;
+        };
+        let first_string = value.split('"').next().unwrap_or_default();
+        first_string.contains(' ') && !value.contains("  ")
     }
 
     pub(crate) fn painted(&self, paint: Paint) -> String {

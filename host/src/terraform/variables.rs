@@ -87,14 +87,14 @@ fn with_options(command: Command) -> Command {
             .display_order(LAST)
     };
     command.args([
-        repeatable(VAR)
-            .value_name("NAME=VALUE")
-            .help("Set a variable of a Terraform project; repeatable"),
+        repeatable(VAR).value_name("NAME=VALUE").help(
+            "Set a variable of .tf files, or a field with `@tag(NAME)` in a CUE root; repeatable",
+        ),
         repeatable(VAR_FILE)
             .value_name("FILE")
             .value_parser(value_parser!(PathBuf))
             .value_hint(ValueHint::FilePath)
-            .help("Read variables of a Terraform project from a .tfvars file; repeatable"),
+            .help("Read variables from a .tfvars file; repeatable"),
     ])
 }
 

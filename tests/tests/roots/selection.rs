@@ -78,10 +78,7 @@ $settings: policies: ["../policy.cue"]"#;
     for (option, error) in [
         ("-t frozen=yes", "nothing may change"),
         ("-t domian=x", "no field has @tag(domian)"),
-        (
-            "-var colour=red",
-            "no root has a Terraform variable for -var colour",
-        ),
+        ("-var colour=red", "no root has a variable for -var colour"),
         ("--target zone", "--target needs a single root"),
     ] {
         let refused = repository.pravo(&format!("{plan} {option}")).exits(1);

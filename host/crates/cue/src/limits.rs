@@ -29,6 +29,12 @@ const ENTRIES_PER_STEP: usize = 16;
 /// The number of steps between two checks of the memory and the visited entries.
 const STEPS_PER_CHECK: u64 = 256;
 
+// The resources whose limits depend on an option, as [`LimitExceeded::what`] names them.
+const STEPS: &str = "steps";
+const NODES: &str = "nodes";
+const BYTES: &str = "bytes";
+const BYTES_OF_ONE_VALUE: &str = "bytes of one value";
+
 /// Bounds on what a session may do.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
@@ -90,6 +96,25 @@ pub struct LimitExceeded {
     pub stats: Stats,
 }
 
+impl LimitExceeded {
+    /// What to do about the limit. It names an option only if that option raises this limit.
+    pub fn help(&self) -> &'static str {
+        // Less memory lowers the limits on nodes and on one value, but more does not raise them.
+        let is_lowered = match self.what {
+            NODES => self.limit < u64::from(Limits::default().nodes),
+            BYTES_OF_ONE_VALUE => self.limit < VALUE_BYTES as u64,
+            _ => false,
+        };
+        if self.what == STEPS {
+            "simplify the code, or raise the limit with --eval-steps"
+        } else if self.what == BYTES || is_lowered {
+            "simplify the code, or raise the limit with --eval-memory"
+        } else {
+            "no option raises this limit, so simplify the code or split it"
+        }
+    }
+}
+
 /// The limits of a session, and what was spent.
 #[derive(Default)]
 pub(crate) struct Budget {
@@ -131,10 +156,10 @@ impl Budget {
     pub(crate) fn check(&mut self, graph: &Graph, at: Node, expr: ExprId) -> Run<()> {
         self.stats.steps += graph.take_visits(ENTRIES_PER_STEP) as u64;
         if self.is_out_of_steps() {
-            return Err(self.exceed(graph, "steps", self.limits.steps, at, expr));
+            return Err(self.exceed(graph, STEPS, self.limits.steps, at, expr));
         }
         if graph.node_count() > self.limits.nodes as usize {
-            return Err(self.exceed(graph, "nodes", u64::from(self.limits.nodes), at, expr));
+            return Err(self.exceed(graph, NODES, u64::from(self.limits.nodes), at, expr));
         }
         if self.stats.branches > self.limits.branches {
             return Err(self.exceed(
@@ -149,7 +174,7 @@ impl Budget {
             return Err(self.exceed(graph, "levels", u64::from(self.limits.depth), at, expr));
         }
         if self.memory(graph) > self.limits.bytes {
-            return Err(self.exceed(graph, "bytes", self.limits.bytes as u64, at, expr));
+            return Err(self.exceed(graph, BYTES, self.limits.bytes as u64, at, expr));
         }
         self.next_check =
             (self.stats.steps + STEPS_PER_CHECK).min(self.limits.steps.saturating_add(1));
@@ -178,7 +203,7 @@ impl Budget {
         if bytes > UNCHECKED_BYTES
             && self.memory(graph).saturating_add(bytes.saturating_mul(2)) > self.limits.bytes
         {
-            return Err(self.exceed(graph, "bytes", self.limits.bytes as u64, at, expr));
+            return Err(self.exceed(graph, BYTES, self.limits.bytes as u64, at, expr));
         }
         Ok(())
     }
@@ -213,7 +238,7 @@ impl Budget {
     /// Checks the memory limit now.
     pub(crate) fn check_memory(&mut self, graph: &Graph) -> Result<(), LimitExceeded> {
         if self.memory(graph) > self.limits.bytes {
-            self.exceed(graph, "bytes", self.limits.bytes as u64, ROOT, ExprId::NONE);
+            self.exceed(graph, BYTES, self.limits.bytes as u64, ROOT, ExprId::NONE);
             return Err(self.limit_error(graph));
         }
         Ok(())
@@ -228,7 +253,7 @@ impl Budget {
         expr: ExprId,
     ) -> Run<()> {
         if bytes > VALUE_BYTES {
-            return Err(self.exceed(graph, "bytes of one value", VALUE_BYTES as u64, at, expr));
+            return Err(self.exceed(graph, BYTES_OF_ONE_VALUE, VALUE_BYTES as u64, at, expr));
         }
         Ok(())
     }
@@ -251,11 +276,11 @@ impl Budget {
     /// the size of a value.
     pub(crate) fn exceeded_in_call(&mut self, graph: &Graph, at: Node, expr: ExprId) -> Stop {
         if self.is_out_of_steps() {
-            return self.exceed(graph, "steps", self.limits.steps, at, expr);
+            return self.exceed(graph, STEPS, self.limits.steps, at, expr);
         }
         self.exceed(
             graph,
-            "bytes of one value",
+            BYTES_OF_ONE_VALUE,
             self.available(graph) as u64,
             at,
             expr,

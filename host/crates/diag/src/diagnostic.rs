@@ -33,6 +33,8 @@ pub enum Cause {
     },
     /// A provider was denied something that a permission would allow.
     MissingPermission,
+    /// `prevent_destroy` forbids a replacement. The help says what forces that replacement.
+    ProtectedReplacement,
 }
 
 /// An error or a warning: what happened, where, why, and what to do.

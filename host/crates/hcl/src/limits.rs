@@ -74,10 +74,8 @@ impl Budget {
     pub(crate) fn spend(&self, units: usize) -> Result<()> {
         self.spent.set(self.spent.get().saturating_add(units));
         if self.spent.get() > self.limits.work {
-            return self.exceed(format!(
-                "the evaluation takes more than {} steps",
-                self.limits.work
-            ));
+            let message = format!("the evaluation takes more than {} steps", self.limits.work);
+            return self.exceed_adjustable(message, "--eval-steps");
         }
         Ok(())
     }
@@ -100,11 +98,12 @@ impl Budget {
     /// Checks the size of a value before it is built.
     pub(crate) fn fit(&self, units: usize) -> Result<()> {
         if units > self.limits.size {
-            return self.exceed(format!(
+            let message = format!(
                 "a value is larger than {} elements or {} bytes",
                 self.limits.size,
                 self.text_bytes()
-            ));
+            );
+            return self.exceed_adjustable(message, "--eval-memory");
         }
         Ok(())
     }
@@ -131,6 +130,15 @@ impl Budget {
     /// Stops the evaluation because a limit is exceeded.
     pub(crate) fn exceed<T>(&self, message: String) -> Result<T> {
         self.stop(codes::HCL_LIMIT, message)
+    }
+
+    /// Like [`Budget::exceed`], for a limit that `option` raises.
+    fn exceed_adjustable<T>(&self, message: String, option: &str) -> Result<T> {
+        self.stop.borrow_mut().get_or_insert_with(|| {
+            let help = format!("simplify the code, or raise the limit with {option}");
+            Diagnostic::error(codes::HCL_LIMIT, &message).with_help(help)
+        });
+        fail(message)
     }
 
     /// Stops the evaluation with an error that cannot be caught. The first reason is kept.

@@ -6,6 +6,6 @@
 #[macro_export]
 macro_rules! release_version {
     () => {
-        "0.7.0"
+        "0.8.0"
     };
 }

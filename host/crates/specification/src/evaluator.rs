@@ -170,12 +170,10 @@ impl RootEvaluator {
     /// [`RootEvaluator::evaluate`] without further nodes.
     pub(crate) fn run(&mut self) -> Result<(), Vec<Diagnostic>> {
         self.session.run().map(drop).map_err(|limit| {
-            let help = "raise the limit with --eval-steps or --eval-memory, or make the \
-                        specification smaller";
             vec![
                 Diagnostic::error("cue.limit", limit.to_string())
                     .with_path(limit.path.clone())
-                    .with_help(help)
+                    .with_help(limit.help())
                     .at_known(limit.span),
             ]
         })?;

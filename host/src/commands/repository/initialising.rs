@@ -15,7 +15,7 @@ use crate::render::roots::{self, TableRow};
 /// Initialises one root after the other, because each has its own approvals and may ask for them.
 pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
     let selection = &arguments.roots;
-    let base = context.loader(&arguments.evaluation);
+    let base = context.loader_for_roots(&arguments.evaluation);
     let since = arguments.since.as_deref();
     let repository = selection.find_since(&base, since, RepositoryTask::Init)?;
     note_scope(context, &repository);

@@ -234,7 +234,7 @@ fn policies(context: &CommandContext, planning: &Planning) -> Vec<PathBuf> {
 /// The loader from which the loaders of the roots are derived.
 fn base_loader(context: &CommandContext, planning: &Planning) -> Loader {
     context
-        .loader(&planning.evaluation)
+        .loader_for_roots(&planning.evaluation)
         .with_policy_tags(&policies(context, planning))
 }
 
@@ -245,7 +245,7 @@ pub(super) fn create_states(
     evaluation: &Evaluation,
 ) -> Outcome {
     let terminal = &context.terminal;
-    let base = context.loader(evaluation);
+    let base = context.loader_for_roots(evaluation);
     let repository = selection.find(&base, RepositoryTask::CreateStates)?;
     note_scope(context, &repository);
     let console = SharedTerminal::new(terminal.clone());
@@ -284,7 +284,7 @@ pub(super) fn create_states(
 /// Checks all roots for drift. A root needs only the stored outputs of others, so none waits.
 fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
     let terminal = &context.terminal;
-    let base = context.loader(&arguments.evaluation);
+    let base = context.loader_for_roots(&arguments.evaluation);
     let repository = arguments.roots.find(&base, RepositoryTask::Change)?;
     note_scope(context, &repository);
     let console = SharedTerminal::new(terminal.clone());

@@ -31,7 +31,7 @@ struct InState<T> {
 
 /// Prints which root reads which.
 pub(super) fn graph(context: &CommandContext, arguments: &Graph) -> Outcome {
-    let base = context.loader(&arguments.evaluation);
+    let base = context.loader_for_roots(&arguments.evaluation);
     let repository = arguments.roots.find(&base, RepositoryTask::Link)?;
     let console = SharedTerminal::new(context.terminal.clone());
     console.set_roots(&repository);
@@ -141,7 +141,7 @@ fn read_states<T: Send>(
     evaluation: &Evaluation,
     read: impl Fn(&Loader) -> Result<T, Error> + Sync,
 ) -> Result<Vec<InState<T>>, Failure> {
-    let base = context.loader(evaluation);
+    let base = context.loader_for_roots(evaluation);
     let repository = selection.find(&base, RepositoryTask::ReadStates)?;
     let console = SharedTerminal::new(context.terminal.clone());
     console.set_roots(&repository);

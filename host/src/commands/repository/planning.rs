@@ -83,7 +83,7 @@ pub(super) fn show_saved(
     saved: &RepositoryPlan,
 ) -> Outcome {
     let terminal = &context.terminal;
-    let base = context.loader(&arguments.evaluation);
+    let base = context.loader_for_roots(&arguments.evaluation);
     let format = arguments.detail.format(terminal, arguments.show_sensitive);
     let review = ReviewPrinter::new(terminal, format, arguments.json);
     let mut sections = Vec::new();

@@ -24,7 +24,7 @@ pub(super) async fn run(
     let mut run = MultiRootValidation {
         context,
         arguments,
-        unclaimed: context.loader(&arguments.evaluation),
+        unclaimed: context.loader_for_roots(&arguments.evaluation),
         usage: TagUsage::default(),
         failed: Vec::new(),
         diagnostics: Vec::new(),
@@ -69,7 +69,7 @@ impl MultiRootValidation<'_> {
     /// A package has no providers of its own. It borrows those of a root that uses it, or else
     /// those of the first root with which it can be loaded.
     fn check_package(&mut self, named: &Named, roots: &[CodeDirectory]) {
-        let base = self.context.loader(&self.arguments.evaluation);
+        let base = self.context.loader_for_roots(&self.arguments.evaluation);
         let user = roots
             .iter()
             .find(|root| root.uses.contains(&named.directory));

@@ -14,7 +14,7 @@ use super::targets::Targets;
 #[derive(PartialEq, Eq)]
 pub enum Verdict {
     Same,
-    /// The plans have different results, for a reason that `terraform-differences.md` lists.
+    /// The plans have different results, for a reason that the manual or `DIFFERENCES.md` lists.
     KnownDifference,
 }
 

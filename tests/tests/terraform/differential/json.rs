@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use regex::RegexSet;
 use serde_json::Value;
 
-/// The time, the version, and the fields that differ as `terraform-differences.md` says.
+/// The time, the version, and the fields that differ as the manual or `DIFFERENCES.md` says.
 static IGNORED: LazyLock<RegexSet> = LazyLock::new(|| {
     let paths = [
         "^/(timestamp|relevant_attributes|checks)",

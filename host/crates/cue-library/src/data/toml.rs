@@ -18,7 +18,16 @@ use crate::{Number, Value};
 pub(super) fn decode(text: &str) -> Result<(Value, Locations), DecodeError> {
     let table = DeTable::parse(text).map_err(|error| {
         let start = error.span().map_or(0, |span| span.start);
-        DecodeError::at(error.message().trim_end(), text, start)
+        let message = error.message().trim_end();
+        // The parser's errors have no kinds, and this one does not name the limit.
+        if message.contains("max recursion depth") {
+            return DecodeError::at(
+                "it is nested deeper than the limit of 80 levels",
+                text,
+                start,
+            );
+        }
+        DecodeError::at(message, text, start)
     })?;
     let locations = Locations {
         at: table.span(),

@@ -64,6 +64,27 @@ fn is_identifier_part(c: char) -> bool {
     is_letter(c) || is_digit(c) || c == '_' || c == '$'
 }
 
+/// Finds a carriage return that was meant to end a line. CUE reads it as a space, so a comment
+/// before it would hide all the code that follows, and a plan would destroy what that code declares.
+fn return_as_line_end(text: &str) -> Option<usize> {
+    let has_line_feeds = text.trim_end().contains('\n');
+    let mut line_start = 0;
+    for line in text.split_inclusive('\n') {
+        let searched_from = if has_line_feeds {
+            line.find("//")
+        } else {
+            Some(0)
+        };
+        if let Some(from) = searched_from
+            && let Some(at) = line[from..].trim_end().find('\r')
+        {
+            return Some(line_start + from + at);
+        }
+        line_start += line.len();
+    }
+    None
+}
+
 impl<'a> Lexer<'a> {
     /// Creates a lexer at the start of `text`, skipping a byte order mark.
     pub fn new(text: &'a str) -> Self {
@@ -84,6 +105,16 @@ impl<'a> Lexer<'a> {
         };
         if let Some(at) = text.find('\0') {
             lexer.error(at, at + 1, "a NUL character is not allowed in CUE");
+        }
+        if lexer.has_returns
+            && let Some(at) = return_as_line_end(text)
+        {
+            lexer.error(
+                at,
+                at + 1,
+                "this line ends with a carriage return alone; save the file with LF or CRLF line \
+                 ends",
+            );
         }
         if let Some(at) = text
             .get(lexer.at..)

@@ -211,10 +211,7 @@ impl Evaluator {
             (Operator::Match | Operator::NotMatch, Operand::Scalar(Scalar::Text(pattern)))
                 if bounds::regex(&mut self.graph, &mut self.budget, pattern).is_none() =>
             {
-                Reason::Text(format!(
-                    "invalid regular expression {}",
-                    self.graph.scalars.display(Scalar::Text(pattern))
-                ))
+                Reason::Text(self.graph.scalars.invalid_pattern(Scalar::Text(pattern)))
             }
             _ => return Operand::Unknown(kinds),
         };

@@ -324,7 +324,7 @@ impl Evaluator {
     fn limit_diagnostic(&mut self) -> Diagnostic {
         let limit = self.budget.limit_error(&self.graph);
         Diagnostic::error("cue.limit", limit.to_string())
-            .with_help("raise the limit with --eval-steps or --eval-memory")
+            .with_help(limit.help())
             .with_path(limit.path)
             .at_known(limit.span)
     }

@@ -51,7 +51,7 @@ pub(crate) struct Scalars {
     pub texts: Interner,
     numbers: Vec<Number>,
     bytes: Vec<Arc<[u8]>>,
-    regexes: Map<Text, Option<Arc<Regex>>>,
+    regexes: Map<Text, Result<Arc<Regex>, Failure>>,
     /// The memory that computed numbers and bytes take.
     pooled: usize,
 }
@@ -90,9 +90,23 @@ impl Scalars {
                 Err(Failure::Limit(_)) => usize::MAX,
                 Err(_) => WORST_COMPILATION,
             });
-            compiled.ok().map(Arc::new)
+            compiled.map(Arc::new)
         };
-        self.regexes.entry(pattern).or_insert_with(compile).clone()
+        let compiled = self.regexes.entry(pattern).or_insert_with(compile);
+        compiled.as_ref().ok().cloned()
+    }
+
+    /// The error message for a value that [`Scalars::compiled`] has refused as a pattern.
+    pub(crate) fn invalid_pattern(&self, value: Scalar) -> String {
+        let summary = format!("invalid regular expression {}", self.display(value));
+        if let Scalar::Text(pattern) = value
+            && let Some(Err(Failure::Eval(reason))) = self.regexes.get(&pattern)
+        {
+            // The reason starts with the whole pattern, which the summary has abbreviated.
+            let cause = reason.rsplit("\": ").next().unwrap_or(reason);
+            return format!("{summary}: {cause}");
+        }
+        summary
     }
 
     /// A scalar for a message. Long strings are abbreviated.

@@ -254,12 +254,7 @@ pub(crate) fn invalid_operand(
     if matches!(operator, Operator::Match | Operator::NotMatch) {
         let valid =
             matches!(value, Scalar::Text(pattern) if regex(graph, budget, pattern).is_some());
-        return (!valid).then(|| {
-            Reason::Uncomputable(format!(
-                "invalid regular expression {}",
-                graph.scalars.display(value)
-            ))
-        });
+        return (!valid).then(|| Reason::Uncomputable(graph.scalars.invalid_pattern(value)));
     }
 
     let refused = match value {

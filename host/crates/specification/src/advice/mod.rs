@@ -32,7 +32,7 @@ use outline::{SourceIndex, WrittenField, words};
 pub(crate) use self_reference::self_references;
 pub(crate) use sensitive::ineffective_marks;
 pub(crate) use syntax::referenced_names;
-pub(crate) use warnings::warnings;
+pub(crate) use warnings::{warnings, warnings_in_rejected_fields};
 
 use crate::kubernetes::secrets::hide_if_quoting_secret;
 use crate::load::Encoding;
@@ -114,9 +114,23 @@ fn hide_secrets(errors: &mut [Diagnostic], sources: &SourceMap, outline: &Source
 
 /// A copy of `error` whose help is replaced with our advice, if there is any.
 fn with_help(error: &Diagnostic, outline: &SourceIndex<'_>) -> Diagnostic {
-    error
+    let advised = error
         .clone()
-        .with_help(help(error, outline).unwrap_or_else(|| error.help.clone()))
+        .with_help(help(error, outline).unwrap_or_else(|| error.help.clone()));
+    match use_without_input(error, outline) {
+        Some(at) => advised.at(at, "the definition is used here"),
+        None => advised,
+    }
+}
+
+/// For a value that is incomplete because a definition has not been given an input, the place where
+/// that definition is used.
+fn use_without_input(error: &Diagnostic, outline: &SourceIndex<'_>) -> Option<Span> {
+    if !INCOMPLETE.contains(&error.code.as_str()) {
+        return None;
+    }
+    let site = outline.site(error.labels.first()?.span)?;
+    values::use_without_input(&site, &error.path, outline)
 }
 
 /// Chooses the advice for an error by its code, and by the first place in the user's source that it
@@ -346,7 +360,7 @@ fn untyped_tag(error: &Diagnostic, outline: &SourceIndex<'_>) -> Option<String> 
         return None;
     }
     Some(format!(
-        "a variable is a string unless it has a type: write @tag({name},type={kind})"
+        "pravo cannot tell this variable's type from its field: write @tag({name},type={kind})"
     ))
 }
 

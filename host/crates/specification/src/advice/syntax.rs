@@ -190,7 +190,7 @@ pub(crate) fn is_definition(name: &str) -> bool {
 }
 
 /// The operands of `a & b & c`, or the expression itself.
-pub(super) fn conjuncts(expression: &Expression) -> Vec<&Expression> {
+pub(crate) fn conjuncts(expression: &Expression) -> Vec<&Expression> {
     match expression.without_closedness() {
         Expression::Binary(binary) if binary.operator == BinaryOperator::Unification => binary
             .operands()

@@ -1,11 +1,11 @@
 //! Advice for values that conflict or are missing. It quotes no value, since any may be a secret.
 
 use pravo_cue::syntax::ast::{BinaryOperator, Expression, Label, LiteralKind, UnaryOperator};
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, Span};
 
-use super::outline::SourceIndex;
+use super::outline::{SourceIndex, words_at};
 use super::site::SourceSite;
-use super::syntax::{Node, identifier, iterates, label};
+use super::syntax::{Node, identifier, is_definition, iterates, label};
 
 /// Advice for an error that points at two values.
 pub(super) fn conflict(error: &Diagnostic, outline: &SourceIndex<'_>) -> Option<String> {
@@ -132,4 +132,32 @@ fn lacks_default(value: &Expression) -> bool {
         _ => return false,
     };
     !branches.iter().any(|branch| matches!(branch, Expression::Unary(unary) if unary.operator == UnaryOperator::Default))
+}
+
+/// Where the definition is used whose input the reference at `site` lacks. `path` is that of the
+/// incomplete value, and tells this use from the others.
+pub(super) fn use_without_input(
+    site: &SourceSite<'_>,
+    path: &str,
+    outline: &SourceIndex<'_>,
+) -> Option<Span> {
+    unset(site, outline)?;
+    let definition = site
+        .fields()
+        .filter_map(label)
+        .find(|name| is_definition(name))?;
+
+    // The innermost field on the path whose value names the definition is the use. It is not
+    // reported if several fields have that name.
+    path.rsplit('.').find_map(|name| {
+        let mut mentions = outline.named(name).filter_map(|field| {
+            let mut words = words_at(outline.text(field.value));
+            let (offset, _) = words.find(|(_, word)| *word == definition)?;
+            let start = field.value.start + u32::try_from(offset).ok()?;
+            let end = start + u32::try_from(definition.len()).ok()?;
+            Some(Span::new(field.value.file, start, end))
+        });
+        let first = mentions.next()?;
+        mentions.next().is_none().then_some(first)
+    })
 }

@@ -27,6 +27,7 @@ pub(crate) fn warnings(files: &[File], sources: &SourceMap) -> Vec<Diagnostic> {
 
     let mut found = super::ineffective::warnings(files);
     found.extend(terraform_layout(&fields, &outline));
+    found.extend(terraform_output(&fields, &outline));
 
     let own: BTreeSet<_> = files
         .iter()
@@ -44,6 +45,33 @@ pub(crate) fn warnings(files: &[File], sources: &SourceMap) -> Vec<Diagnostic> {
     }
 
     found.truncate(MOST);
+    found
+}
+
+/// Those [`warnings`] that are about the value of a field at which one of the `errors` points.
+pub(crate) fn warnings_in_rejected_fields(
+    files: &[File],
+    sources: &SourceMap,
+    errors: &[Diagnostic],
+) -> Vec<Diagnostic> {
+    let outline = SourceIndex::new(sources);
+    // An error points at the value of a field, or at its label.
+    let places = errors.iter().filter_map(|error| error.labels.first());
+    let rejected: Vec<Span> = places
+        .map(|label| {
+            outline
+                .field_at(label.span)
+                .map_or(label.span, |field| field.value)
+        })
+        .collect();
+
+    let mut found = warnings(files, sources);
+    found.retain(|warning| {
+        warning
+            .labels
+            .iter()
+            .any(|label| rejected.contains(&label.span))
+    });
     found
 }
 
@@ -84,6 +112,30 @@ fn terraform_layout(fields: &[(String, &Field)], outline: &SourceIndex<'_>) -> O
         "a resource gets its type from a provider: `{name}: ${provider}.#Resource.{type_name} & \
          {{…}}`"
     )))
+}
+
+/// Warns about `output: name: value: …`, which copies the layout of HCL, unless other code uses
+/// the field.
+fn terraform_output(fields: &[(String, &Field)], outline: &SourceIndex<'_>) -> Option<Diagnostic> {
+    let (_, field) = fields.iter().find(|(name, _)| name == "output")?;
+    let (name, _) = members(&field.value).into_iter().find(|(_, body)| {
+        let mut attributes = members(body).into_iter();
+        attributes.any(|(attribute, _)| attribute == "value")
+    })?;
+    let is_used = fields.iter().any(|(name, other)| {
+        name != "output" && words(outline.text(other.span)).any(|word| word == "output")
+    });
+    if is_used {
+        return None;
+    }
+
+    let summary = format!("output.{name} is plain data and does not declare an output");
+    let help = format!("outputs are the fields of $publish: `$publish: {name}: VALUE`");
+    Some(
+        Diagnostic::warning(CODE, summary)
+            .at(field.label.span(), "")
+            .with_help(help),
+    )
 }
 
 /// Warns about `"${x}"`, where `x` is one of the top-level `names`, or starts with `var.` or

@@ -48,6 +48,10 @@ impl Tags {
                     continue;
                 };
                 let mut values: BTreeSet<_> = request.listed_values().into_iter().collect();
+                // A field of the type `bool` needs no `type=`.
+                if declaration.iter().any(|token| token.text == "bool") {
+                    values.extend(["false", "true"].map(str::to_owned));
+                }
                 values.extend(
                     declaration
                         .iter()

@@ -34,6 +34,7 @@ pub(crate) mod stages;
 mod state_setting;
 mod state_tags;
 mod survey;
+mod tag_types;
 mod tags;
 mod terraform;
 #[cfg(test)]

@@ -12,6 +12,7 @@ use pravo_secrets::SENSITIVE;
 
 use super::Stages;
 use super::condition::parse_condition;
+use super::tag_types::FieldTypes;
 use crate::literals;
 use crate::names::suggestion;
 use crate::synthetic::unify;
@@ -113,6 +114,11 @@ impl TagUsage {
     /// Whether a file mentions this tag.
     pub fn is_known(&self, tag: &str) -> bool {
         self.known.contains(tag)
+    }
+
+    /// The tags that the files mention.
+    pub fn known_tags(&self) -> impl Iterator<Item = &str> {
+        self.known.iter().map(String::as_str)
     }
 
     /// Whether a field has this `@tag`, as opposed to a tag that only `@if` tests.
@@ -267,7 +273,8 @@ impl TagInjector {
 
     /// Injects tag values into the fields of a file.
     pub(super) fn inject(&mut self, file: &mut File, sources: &mut SourceMap) {
-        file.visit_fields(&mut |field, around| self.field(field, around, sources));
+        let types = FieldTypes::of_file(file);
+        file.visit_fields(&mut |field, around| self.field(field, around, &types, sources));
         let tagged = std::mem::take(&mut self.tagged);
         if tagged.is_empty() {
             return;
@@ -290,7 +297,13 @@ impl TagInjector {
     }
 
     /// Unifies a field with the values of its `@tag` attributes, and records how the tags are used.
-    fn field(&mut self, field: &mut Field, around: Around, sources: &mut SourceMap) {
+    fn field(
+        &mut self,
+        field: &mut Field,
+        around: Around,
+        types: &FieldTypes,
+        sources: &mut SourceMap,
+    ) {
         let tags: Vec<Attribute> = field
             .attributes
             .iter()
@@ -309,7 +322,11 @@ impl TagInjector {
                 continue;
             }
 
-            let request = Request::parse(attribute.body());
+            let mut request = Request::parse(attribute.body());
+            if request.kind.is_none() {
+                let implied = types.of_value(&field.value);
+                request.kind = implied.map(|implied| implied.name().to_owned());
+            }
             if self.sensitive.contains(&request.name) {
                 super::sensitive::mark_field(field, attribute.span);
             }
@@ -366,7 +383,7 @@ impl TagInjector {
         for (name, value) in self.tags.values.iter().chain(&stage_as_tag) {
             let text = match value {
                 Some(value) if *name == request.name => value,
-                None if *name == request.name && request.kind == "bool" => "true",
+                None if *name == request.name && request.kind() == "bool" => "true",
                 None if request.short.contains(name) => {
                     self.usage
                         .shorthands
@@ -443,11 +460,12 @@ fn invalid_value(
     };
     let summary = format!(
         "the variable {} expects a value of type {}, not {shown}",
-        request.name, request.kind
+        request.name,
+        request.kind()
     );
     Diagnostic::error(codes::CUE_TAG, summary)
         .at(attribute.span, "the variable")
-        .with_help("change -t or the type in @tag")
+        .with_help("pass a value of that type, or change the type of the variable")
 }
 
 /// Describes the enclosing construct if `@tag` is not allowed in it.
@@ -464,7 +482,8 @@ fn refused(around: Around) -> Option<&'static str> {
 pub(crate) struct Request {
     pub(crate) name: String,
     short: Vec<String>,
-    kind: String,
+    /// The type that `type=` names, or that the field implies.
+    kind: Option<String>,
     variable: Option<String>,
 }
 
@@ -475,7 +494,7 @@ impl Request {
         let mut request = Request {
             name,
             short: Vec::new(),
-            kind: "string".to_owned(),
+            kind: None,
             variable: None,
         };
         for (key, value) in arguments {
@@ -486,12 +505,16 @@ impl Request {
                         .map(|name| name.trim().to_owned())
                         .collect()
                 }
-                "type" => request.kind = value,
+                "type" => request.kind = Some(value),
                 "var" => request.variable = Some(value),
                 _ => {}
             }
         }
         request
+    }
+
+    fn kind(&self) -> &str {
+        self.kind.as_deref().unwrap_or("string")
     }
 
     /// The name of the tag, and its shorthands.
@@ -501,7 +524,7 @@ impl Request {
 
     /// The values that follow from the attribute alone.
     pub(super) fn listed_values(&self) -> Vec<String> {
-        if self.kind == "bool" {
+        if self.kind() == "bool" {
             vec!["false".to_owned(), "true".to_owned()]
         } else {
             self.short.clone()
@@ -529,7 +552,7 @@ fn literal(
     is_sensitive: bool,
     sources: &mut SourceMap,
 ) -> Option<Expression> {
-    let written = match request.kind.as_str() {
+    let written = match request.kind() {
         "string" => quote(text),
         // Accept the usual spellings of booleans.
         "bool" => match text {
@@ -540,7 +563,7 @@ fn literal(
         // Numbers use CUE's syntax: `0x10` and `1Ki` are valid, `007` is not.
         "int" | "number" => {
             match syntax::literal::number(text.strip_prefix(['-', '+']).unwrap_or(text)).ok()? {
-                syntax::literal::Number::Float(_) if request.kind == "int" => return None,
+                syntax::literal::Number::Float(_) if request.kind() == "int" => return None,
                 _ => text.to_owned(),
             }
         }

@@ -3,10 +3,8 @@
 use pravo_cue::syntax::ast::{Expression, File};
 use pravo_diag::{Diagnostic, nearest};
 
-use super::roles::{self, ActionWord};
+use super::roles::ActionWord;
 use crate::advice::site::SourceSite;
-use crate::load::Package;
-use crate::package::builtin;
 
 const CODE: &str = "policy.action";
 
@@ -28,21 +26,13 @@ const SYNONYMS: [(&str, &str); 7] = [
 
 /// Reports each word that the policy compares with an action, but that is not one. It is an error,
 /// or a warning if the rule works in spite of the word.
-pub(super) fn check(policy: &Package, imported: &[Package]) -> Vec<Diagnostic> {
-    let written = imported
-        .iter()
-        .filter(|package| builtin(&package.import_path).is_none());
-    let files: Vec<File> = std::iter::once(policy)
-        .chain(written)
-        .flat_map(|package| package.files.iter().cloned())
-        .collect();
-    let words = roles::action_words(&files);
+pub(super) fn check(words: &[ActionWord], files: &[File]) -> Vec<Diagnostic> {
     let is_wrong =
         |word: &&ActionWord| !word.text.is_empty() && !ACTIONS.iter().any(|one| word.matches(one));
     words
         .iter()
         .filter(is_wrong)
-        .map(|word| unknown_action(word, &words, &files))
+        .map(|word| unknown_action(word, words, files))
         .collect()
 }
 

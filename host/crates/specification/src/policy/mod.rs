@@ -7,18 +7,19 @@
 
 mod actions;
 mod judge;
+mod required;
 mod roles;
 mod tags;
 #[cfg(test)]
 mod tests;
 mod text;
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
-use pravo_cue::syntax::ast::{Attribute, Declaration, Expression, Field};
-use pravo_diag::{Diagnostic, SourceMap};
+use pravo_cue::syntax::ast::{Attribute, Declaration, Expression, Field, File};
+use pravo_diag::{Diagnostic, SourceMap, Span};
 use pravo_files::Scope;
 use pravo_model::plan::PlanDocument;
 use pravo_model::policy::{Circumstances, Policy, Verdict};
@@ -28,6 +29,7 @@ use crate::advice::{ineffective_marks, referenced_names};
 use crate::evaluator::RootEvaluator;
 use crate::imports::policy_imports;
 use crate::load::{Package, ReadPaths, Reader, TagUsage, Tags};
+use crate::package::builtin;
 use crate::{Rejected, synthetic};
 
 /// A loaded policy.
@@ -42,6 +44,8 @@ pub struct CuePolicy {
     /// The values of its sensitive tags.
     secrets: Vec<String>,
     warnings: Vec<Diagnostic>,
+    /// The strings that it compares the types of changes with.
+    types: BTreeMap<String, Span>,
 }
 
 /// Reads a policy: a file, or the package in a directory. Files outside `scope` are refused.
@@ -68,13 +72,33 @@ pub fn load(
     })
 }
 
+/// Whether two names differ in one letter, or in the order of two letters. A digit is no slip,
+/// because it marks a version of a type, as in `kubernetes_ingress_v1`.
+fn is_one_slip_apart(written: &str, known: &str) -> bool {
+    let digits = |name: &str| name.replace(|c: char| !c.is_ascii_digit(), "");
+    strsim::osa_distance(written, known) == 1 && digits(written) == digits(known)
+}
+
 impl CuePolicy {
     fn read(reader: &mut Reader, path: &Path) -> Result<Self, Vec<Diagnostic>> {
-        let package = reader.policy(path)?;
-        let imported = policy_imports(reader, &package)?;
+        let mut package = reader.policy(path)?;
+        let mut imported = policy_imports(reader, &package)?;
+
+        let written = imported
+            .iter()
+            .filter(|package| builtin(&package.import_path).is_none());
+        let files: Vec<File> = std::iter::once(&package)
+            .chain(written)
+            .flat_map(|package| package.files.iter().cloned())
+            .collect();
+        let uses = roles::plan_uses(&files);
+        for package in imported.iter_mut().chain([&mut package]) {
+            required::require_fields(package, &uses.completing_structs);
+        }
+
         let packages = || imported.iter().chain([&package]);
         reader.refuse_empty_embeds(packages())?;
-        let mut warnings = actions::check(&package, &imported);
+        let mut warnings = actions::check(&uses.action_words, &files);
         warnings.extend(ineffective_marks(packages(), reader.sources_mut()));
         if warnings.iter().any(Diagnostic::is_error) {
             return Err(warnings);
@@ -89,6 +113,7 @@ impl CuePolicy {
             tag_usage: reader.tag_usage().clone(),
             secrets: reader.secret_values(),
             warnings,
+            types: uses.types,
         })
     }
 
@@ -105,6 +130,29 @@ impl CuePolicy {
     /// Warnings about code that probably does not do what its author meant.
     pub fn warnings(&self) -> &[Diagnostic] {
         &self.warnings
+    }
+
+    /// Whether the policy compares the type of a change with any string.
+    pub fn names_types(&self) -> bool {
+        !self.types.is_empty()
+    }
+
+    /// An error for each type that the policy names, and that is a misspelling of one of the `known`
+    /// types. Its rules would never apply. Any other unknown type may be that of another root's
+    /// provider, or of another version.
+    pub fn misspelt_types(&self, known: &BTreeSet<&str>) -> Vec<Diagnostic> {
+        let mut errors = Vec::new();
+        for (name, span) in &self.types {
+            if !known.contains(name.as_str())
+                && let Some(meant) = known.iter().find(|known| is_one_slip_apart(name, known))
+            {
+                let summary =
+                    format!("no provider has the type {name:?}, so this rule never applies");
+                let error = Diagnostic::error("policy.type", summary).at(*span, "");
+                errors.push(error.with_help(format!("did you mean {meant:?}?")));
+            }
+        }
+        errors
     }
 
     /// Checks a plan against the policy. A rule that depends on an unknown value is a violation,

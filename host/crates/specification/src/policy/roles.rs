@@ -1,5 +1,5 @@
-//! Works out from a policy's syntax which expressions stand for changes and their actions, and
-//! which words those actions are compared with.
+//! Works out from a policy's syntax which expressions stand for changes, their actions, their types
+//! and their values, and which words the actions and the types are compared with.
 //!
 //! Evaluating would find only the rules that the present plan reaches. The name `action` is not
 //! enough either, because resources have attributes of that name.
@@ -13,7 +13,7 @@ use pravo_cue::syntax::ast::{
 use pravo_diag::Span;
 
 use crate::advice::site::{SourceSite, SyntaxResolver};
-use crate::advice::syntax::{Node, identifier, label, last_name, selector};
+use crate::advice::syntax::{Node, conjuncts, identifier, label, last_name, selector};
 use crate::literals;
 use crate::package::POLICY;
 
@@ -44,6 +44,10 @@ enum PlanRole {
     Action,
     /// A regular expression for an action.
     Pattern,
+    Types,
+    Type,
+    /// The `before` or `after` of a change, or any part of those.
+    Data,
 }
 
 impl PlanRole {
@@ -54,6 +58,8 @@ impl PlanRole {
             (Self::Plan, Some("resources" | "published")) => Some(Self::Changes),
             (Self::Changes, _) => Some(Self::Change),
             (Self::Change, Some("action")) | (Self::Actions, _) => Some(Self::Action),
+            (Self::Change, Some("type")) | (Self::Types, _) => Some(Self::Type),
+            (Self::Change, Some("before" | "after")) | (Self::Data, _) => Some(Self::Data),
             _ => None,
         }
     }
@@ -63,6 +69,7 @@ impl PlanRole {
         match self {
             Self::Change => Some(Self::Changes),
             Self::Action => Some(Self::Actions),
+            Self::Type => Some(Self::Types),
             _ => None,
         }
     }
@@ -84,16 +91,27 @@ struct RoleSearch<'a> {
     seen: HashSet<(*const Expression, PlanRole)>,
     open: Vec<(&'a Expression, PlanRole)>,
     words: BTreeMap<(u32, u32, String), ActionWord>,
+    types: BTreeMap<String, Span>,
 }
 
-/// The words that the files compare actions with, in the order of the source.
-pub(super) fn action_words(files: &[File]) -> Vec<ActionWord> {
+/// What the syntax of a policy tells about its rules.
+pub(super) struct PlanUses {
+    /// The words that actions are compared with, in the order of the source.
+    pub(super) action_words: Vec<ActionWord>,
+    /// The strings that the types of changes are compared with, each with one of its places.
+    pub(super) types: BTreeMap<String, Span>,
+    /// The structs that are unified with the plan's data in a way that could add to that data.
+    pub(super) completing_structs: Vec<Span>,
+}
+
+pub(super) fn plan_uses(files: &[File]) -> PlanUses {
     let mut roles = RoleSearch {
         files,
         fields: HashMap::new(),
         seen: HashSet::new(),
         open: Vec::new(),
         words: BTreeMap::new(),
+        types: BTreeMap::new(),
     };
     let top = files.iter().flat_map(|file| members(Node::File(file)));
     for field in top
@@ -119,7 +137,15 @@ pub(super) fn action_words(files: &[File]) -> Vec<ActionWord> {
             roles.relate(*node);
         }
     }
-    roles.words.into_values().collect()
+
+    let completing = nodes
+        .iter()
+        .flat_map(|node| roles.completing_structs(*node));
+    PlanUses {
+        completing_structs: completing.collect(),
+        action_words: roles.words.into_values().collect(),
+        types: roles.types,
+    }
 }
 
 impl<'a> RoleSearch<'a> {
@@ -131,7 +157,9 @@ impl<'a> RoleSearch<'a> {
 
     /// Queues an expression to pass its `role` on, unless it has had that role before.
     fn expect(&mut self, expression: &'a Expression, role: Option<PlanRole>) {
+        // What is unified with data is a rule, and not data itself.
         if let Some(role) = role
+            && role != PlanRole::Data
             && self.seen.insert((expression, role))
         {
             self.open.push((expression, role));
@@ -197,6 +225,33 @@ impl<'a> RoleSearch<'a> {
         }
     }
 
+    /// The structs in `(*DATA | fallback) & {…}` and in `let x = DATA & {…}`. The evaluation does
+    /// not notice if such a struct supplies a field that the data lacks.
+    fn completing_structs(&self, node: Node<'a>) -> Vec<Span> {
+        let structs_in = |expression: &'a Expression| {
+            let operands = conjuncts(expression).into_iter();
+            let structs = operands.filter(|operand| matches!(operand, Expression::Struct(_)));
+            structs.map(Expression::span)
+        };
+        let is_data = |operand: &'a Expression| self.role(operand) == Some(PlanRole::Data);
+
+        let mut found = Vec::new();
+        for declaration in node.declarations() {
+            if let Declaration::Let(binding) = declaration
+                && conjuncts(&binding.value).into_iter().any(is_data)
+            {
+                found.extend(structs_in(&binding.value));
+            }
+        }
+        if let Some(expression) = node.expression() {
+            let operands = conjuncts(expression).into_iter();
+            if operands.filter_map(default_of_choice).any(is_data) {
+                found.extend(structs_in(expression));
+            }
+        }
+        found
+    }
+
     /// The declarations of one field have the same role.
     fn relate_fields(&mut self, fields: Vec<&'a Field>) {
         let roles: HashMap<_, _> = fields
@@ -224,6 +279,7 @@ impl<'a> RoleSearch<'a> {
                 let text = literals::decode(&literal.text).unwrap_or_default();
                 match role {
                     PlanRole::Action => self.note(&text, literal.span, false),
+                    PlanRole::Type => _ = self.types.entry(text).or_insert(literal.span),
                     PlanRole::Pattern => {
                         alternatives(&text).for_each(|one| self.note(one, literal.span, true))
                     }
@@ -271,7 +327,9 @@ impl<'a> RoleSearch<'a> {
                 UnaryOperator::Default | UnaryOperator::Equal | UnaryOperator::NotEqual => {
                     Some(role)
                 }
-                UnaryOperator::Match | UnaryOperator::NotMatch => Some(PlanRole::Pattern),
+                UnaryOperator::Match | UnaryOperator::NotMatch if role != PlanRole::Type => {
+                    Some(PlanRole::Pattern)
+                }
                 _ => None,
             },
             Expression::Binary(binary) => matches!(
@@ -378,6 +436,25 @@ impl<'a> RoleSearch<'a> {
         let fields = SyntaxResolver::new(self.files).targets(reference);
         fields.into_iter().map(ReferenceTarget::Field).collect()
     }
+}
+
+/// The `a` in `(*a | b)`.
+fn default_of_choice(expression: &Expression) -> Option<&Expression> {
+    let Expression::Parenthesised(outer) = expression else {
+        return None;
+    };
+    let Expression::Binary(choice) = &outer.inner else {
+        return None;
+    };
+    choice
+        .operands()
+        .into_iter()
+        .find_map(|operand| match operand {
+            Expression::Unary(unary) if unary.operator == UnaryOperator::Default => {
+                Some(&unary.operand)
+            }
+            _ => None,
+        })
 }
 
 /// The `let`, alias or loop variable that a scope declares under a name.

@@ -275,6 +275,12 @@ impl Root {
         .concat()
     }
 
+    /// The warnings about the fields at which one of the `errors` points. Such a warning is the
+    /// likely cause, as when a provider rejects the text `${name}`.
+    pub fn warnings_in_rejected_fields(&self, errors: &[Diagnostic]) -> Vec<Diagnostic> {
+        crate::advice::warnings_in_rejected_fields(&self.root.files, self.sources(), errors)
+    }
+
     /// Warnings about embedded YAML files that are empty, so that a loop over them yields nothing.
     pub fn empty_yaml_files(&self) -> Vec<Diagnostic> {
         let files = self.own.iter().flat_map(|package| package.files.iter());

@@ -34,6 +34,7 @@ pub(crate) mod shared_tags;
 pub(crate) mod stage_file;
 pub(crate) mod stages;
 pub(crate) mod unapproved;
+mod variable_options;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

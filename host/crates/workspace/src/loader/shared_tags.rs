@@ -14,9 +14,14 @@ impl Loader {
         self.parse_with(Reader::sharing_tags)
     }
 
-    /// A loader with only the tags that a root has.
+    /// A loader with only the tags that a root has. In a CUE root, `-var` and `-var-file` set tags.
     pub fn with_tags_of(&self, root: &Root) -> Result<Self, Error> {
-        self.retaining_tags(|tag| takes(root, tag))
+        let is_taken = |tag: &str| takes(root, tag);
+        if root.project().is_some() {
+            return self.retaining_tags(is_taken);
+        }
+        let converted = self.clone().with_variables_as_tags(&is_taken);
+        converted.retaining_tags(is_taken)
     }
 
     /// A loader with only the tags that a root does not have.

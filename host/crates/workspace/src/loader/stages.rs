@@ -10,7 +10,7 @@ use pravo_specification::load::{StageChoice, StageRequest, Stages};
 use pravo_terraform::tree::is_project;
 
 use crate::parameters::stages::StageOption;
-use crate::parameters::workspaces;
+use crate::parameters::{tags, workspaces};
 use crate::{Error, Loader, Reporter};
 
 /// The variables that name a stage.
@@ -76,6 +76,38 @@ impl Loader {
 }
 
 impl Loader {
+    /// Fails if the root would run in its default stage, although the environment names another
+    /// stage in a variable that the root does not read. That is how a pipeline looks which chose
+    /// the stage with a variable of its own before the root listed its stages.
+    pub(crate) fn refuse_ignored_stage(&self, root: &Root) -> Result<(), Error> {
+        let Some(stages) = root.stages().filter(|stages| stages.chosen.is_none()) else {
+            return Ok(());
+        };
+        let Some(default) = &stages.default else {
+            return Ok(());
+        };
+
+        let is_read = |name: &str| {
+            let mut known = root.tag_usage().known_tags();
+            known.any(|tag| tag.eq_ignore_ascii_case(name))
+        };
+        for (name, value) in tags::from_environment(self.environment())?.by_name {
+            if value != *default && stages.names.contains(&value) && !is_read(&name) {
+                let summary = format!(
+                    "{}{name} is {value}, but no field reads it, so the stage would be {default}",
+                    tags::PREFIX
+                );
+                let help = format!(
+                    "set PRAVO_STAGE={value} instead, or PRAVO_STAGE={default} if you mean the default stage"
+                );
+                return Err(Error::of(
+                    Diagnostic::error("stage.conflict", summary).with_help(help),
+                ));
+            }
+        }
+        Ok(())
+    }
+
     pub(crate) fn stage_choice(&self) -> Option<StageChoice> {
         self.parameters.stage.choice(self.environment())
     }

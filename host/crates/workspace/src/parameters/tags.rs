@@ -42,34 +42,50 @@ impl TagFile {
         self.tags.get_or_init(|| self.read(environment)).clone()
     }
 
-    /// Reads and parses the file. Errors never quote it, because it may hold secrets.
+    /// The file of a `-var-file`, whose `text` has been read. Names that are not `wanted` are left
+    /// out, because they are for other roots and may have any type.
+    pub(crate) fn of_text(path: &Path, text: Result<Arc<str>, Error>, wanted: Wanted<'_>) -> Self {
+        let tags = text.and_then(|text| parse(path, &text, wanted));
+        Self {
+            path: path.to_owned(),
+            tags: Arc::new(OnceLock::from(tags)),
+        }
+    }
+
     fn read(&self, environment: &Environment) -> Result<Tags, Error> {
         let text = pravo_files::read_text(
             &environment.working_directory().join(&self.path),
             MAXIMUM_BYTES,
         )
         .map_err(|error| Error::file("read the variables in", &self.path, &error))?;
-        let tags = match Encoding::of(&self.path) {
-            Some(Encoding::Data(format @ (Format::Json | Format::Yaml | Format::Toml))) => {
-                from_data(format, &text)
-            }
-            _ if pravo_files::extension(&self.path).as_deref() == Some("tfvars") => {
-                from_tfvars(&text)
-            }
-            _ => match data_format(&text) {
-                Some(format) => from_data(format, &text),
-                None => from_lines(&text),
-            },
-        };
-        let help = "a file of variables has NAME=VALUE on each line, or is JSON, YAML, TOML or \
-                    .tfvars with strings, numbers and booleans";
-        tags.map_err(|why| {
-            Error::of(
-                Diagnostic::error(codes::CUE_TAG, format!("{}: {why}", self.path.display()))
-                    .with_help(help),
-            )
-        })
+        parse(&self.path, &text, &|_| true)
     }
+}
+
+/// Tells whether the variable with a name is to be read.
+pub(crate) type Wanted<'a> = &'a dyn Fn(&str) -> bool;
+
+/// Parses a file of tags. Errors never quote it, because it may hold secrets.
+fn parse(path: &Path, text: &str, wanted: Wanted<'_>) -> Result<Tags, Error> {
+    let tags = match Encoding::of(path) {
+        Some(Encoding::Data(format @ (Format::Json | Format::Yaml | Format::Toml))) => {
+            from_data(format, text, wanted)
+        }
+        _ if pravo_files::extension(path).as_deref() == Some("tfvars") => from_tfvars(text, wanted),
+        _ => match data_format(text) {
+            Some(format) => from_data(format, text, wanted),
+            None => from_lines(text).map(|mut tags| {
+                tags.values.retain(|(name, _)| wanted(name));
+                tags
+            }),
+        },
+    };
+    let help = "a file of variables has NAME=VALUE on each line, or is JSON, YAML, TOML or \
+                .tfvars with strings, numbers and booleans";
+    tags.map_err(|why| {
+        let summary = format!("{}: {why}", path.display());
+        Error::of(Diagnostic::error(codes::CUE_TAG, summary).with_help(help))
+    })
 }
 
 /// Tells JSON and YAML from `NAME=VALUE` by the first line, because a pipe has no extension.
@@ -94,7 +110,7 @@ fn data_format(text: &str) -> Option<Format> {
 }
 
 /// Parses a JSON, YAML or TOML mapping of names to strings, numbers and booleans.
-fn from_data(format: Format, text: &str) -> Result<Tags, String> {
+fn from_data(format: Format, text: &str, wanted: Wanted<'_>) -> Result<Tags, String> {
     let documents = data::decode(format, text.as_bytes()).map_err(|error| {
         format!(
             "syntax error at line {}, column {}",
@@ -123,13 +139,14 @@ fn from_data(format: Format, text: &str) -> Result<Tags, String> {
             "the value of {name} is not a string, number or boolean"
         )),
     };
+    let fields = fields.iter().filter(|(name, _)| wanted(name));
     Ok(Tags {
-        values: fields.iter().map(tag).collect::<Result<_, _>>()?,
+        values: fields.map(tag).collect::<Result<_, _>>()?,
     })
 }
 
 /// Parses one of Terraform's files of variables that has only strings, numbers and booleans.
-fn from_tfvars(text: &str) -> Result<Tags, String> {
+fn from_tfvars(text: &str, wanted: Wanted<'_>) -> Result<Tags, String> {
     // Any line end is accepted, as in the other formats.
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let attributes = syntax::parse(FileId(0), &text)
@@ -143,6 +160,9 @@ fn from_tfvars(text: &str) -> Result<Tags, String> {
     let mut tags = Tags::default();
     for Attribute { name, value } in &attributes {
         let name = name.text.to_string();
+        if !wanted(&name) {
+            continue;
+        }
         let text = scalar_text(value)
             .ok_or_else(|| format!("the value of {name} is not a string, number or boolean"))?;
         tags.values.insert((name, Some(text)));

@@ -56,18 +56,15 @@ impl VariableFile {
         }
     }
 
+    pub(crate) fn text(&self, environment: &Environment) -> Result<Arc<str>, Error> {
+        let directory = environment.working_directory();
+        self.text
+            .get_or_init(|| read(directory, &self.path, &Scope::default()))
+            .clone()
+    }
+
     pub(crate) fn source(&self, environment: &Environment) -> Result<Source, Error> {
-        let text = self
-            .text
-            .get_or_init(|| {
-                read(
-                    environment.working_directory(),
-                    &self.path,
-                    &Scope::default(),
-                )
-            })
-            .clone()?;
-        Ok(file(&self.path, text))
+        Ok(file(&self.path, self.text(environment)?))
     }
 
     /// The names that the file sets. `None` if it cannot be read or parsed.
@@ -226,10 +223,11 @@ pub(crate) fn set(
 fn not_a_project() -> Error {
     let error = Diagnostic::error(
         "terraform.variable",
-        "-var and -var-file set the variables of a Terraform project, and this root has none",
+        "variables of a Terraform project were given, but this root has no .tf files",
     );
     Error::of(
-        error.with_help("-t NAME=VALUE and --tag-file FILE set the fields that have @tag(NAME)"),
+        error
+            .with_help("the variables of a CUE root are its tags, the fields that have @tag(NAME)"),
     )
 }
 

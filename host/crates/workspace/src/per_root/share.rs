@@ -3,9 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, Flag, message};
 use pravo_specification::Root;
 use pravo_specification::load::{StageChoice, TagUsage};
+use pravo_terraform::tree::is_project;
 
 use super::own_stage::{with_assumed_stage, with_unlisted_stage};
 use crate::base::values::some_of;
@@ -20,7 +21,7 @@ use crate::{Error, Loader, VariableOption};
 pub(crate) struct Share {
     pub(crate) loader: Loader,
     usage: TagUsage,
-    /// The variables of its Terraform project, if the command sets any variable.
+    /// The names that `-var` and `-var-file` may set in this root, if the command sets any variable.
     declared: BTreeSet<String>,
     /// Whether the command names a stage that this root has.
     pub(crate) has_stage: bool,
@@ -36,8 +37,52 @@ pub(crate) fn assumed_share_of(loader: &Loader) -> Result<Share, Error> {
     share_with(loader, with_assumed_stage)
 }
 
-/// `with_stage` puts a root that lists no stages into the command's stage, if the root has that stage.
 fn share_with(
+    loader: &Loader,
+    with_stage: impl Fn(&Loader, &Root, &StageChoice) -> Result<Option<Loader>, Error>,
+) -> Result<Share, Error> {
+    if loader.parameters.variables.is_empty() || is_project(loader.directory()) {
+        return share_of_stage(loader, with_stage);
+    }
+
+    // In a CUE root, `-var` and `-var-file` set tags.
+    let root = parse_leniently(&loader.without_stage_variable()?.without_selection()?)?;
+    let mut usage = root.tag_usage().clone();
+    // Before `init`, the settings that name the policies may not be available.
+    let without_variables = loader.clone().with_variables(Vec::new());
+    if let Ok(with_policies) = UnlinkedRoot::of(&without_variables, root)
+        .and_then(|read| tag_usage_with_policies(&without_variables, &read))
+    {
+        usage = with_policies;
+    }
+    let converted = loader
+        .clone()
+        .with_variables_as_tags(&|name| usage.is_known(name));
+    require_same_stage(loader, &converted)?;
+
+    let mut share = share_of_stage(&converted, with_stage)?;
+    share.declared.extend(usage.known_tags().map(str::to_owned));
+    Ok(share)
+}
+
+/// Fails if `-var` or `-var-file` has chosen a stage for one root that the other roots do not get.
+fn require_same_stage(given: &Loader, converted: &Loader) -> Result<(), Error> {
+    let chosen = given.command_stage_name()?;
+    match converted.command_stage_name()? {
+        Some(stage) if chosen.as_ref() != Some(&stage) => {
+            let summary =
+                format!("-var or -var-file chooses the stage {stage:?} for only some roots");
+            let help = message!("choose the stage of all roots with {}", Flag::Stage);
+            Err(Error::of(
+                Diagnostic::error("terraform.variable", summary).with_help(help),
+            ))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// `with_stage` puts a root that lists no stages into the command's stage, if the root has that stage.
+fn share_of_stage(
     loader: &Loader,
     with_stage: impl Fn(&Loader, &Root, &StageChoice) -> Result<Option<Loader>, Error>,
 ) -> Result<Share, Error> {
@@ -143,21 +188,19 @@ fn check_tags(base: &Loader, shares: &[&Share]) -> Result<(), Error> {
         .check_tags(&usage)
 }
 
-/// Fails if no root has taken one of the `-var` and `-var-file` options.
+/// Fails if no root declares the variable of a `-var`.
 fn check_project_variables(base: &Loader, shares: &[&Share]) -> Result<(), Error> {
-    let taken: BTreeSet<String> = shares
-        .iter()
-        .flat_map(|share| &share.loader.parameters.variables)
-        .map(describe)
-        .collect();
-    let mut given = base.parameters.variables.iter().map(describe);
-    match given.find(|option| !taken.contains(option)) {
-        Some(option) => Err(Error::message(
-            "terraform.variable",
-            format!("no root has a Terraform variable for {option}"),
-        )),
-        None => Ok(()),
+    let is_declared = |name: &String| shares.iter().any(|share| share.declared.contains(name));
+    for option in &base.parameters.variables {
+        if let VariableOption::Value { name, .. } = option
+            && !is_declared(name)
+        {
+            // The value is left out, because it may be a secret.
+            let summary = format!("no root has a variable for -var {}", name.escape_debug());
+            return Err(Error::message("terraform.variable", summary));
+        }
     }
+    Ok(())
 }
 
 /// A warning for each `-var-file` that sets variables which no root has.
@@ -184,15 +227,7 @@ pub(crate) fn unused_file_variables(base: &Loader, shares: &[&Share]) -> Vec<Dia
             some_of(names, 10)
         );
         let warning = Diagnostic::warning("terraform.variable", summary);
-        warnings.push(warning.with_help("add a variable block, or remove the value"));
+        warnings.push(warning.with_help("declare the variable, or remove the value"));
     }
     warnings
-}
-
-/// An option without its value, which may be a secret.
-fn describe(option: &VariableOption) -> String {
-    match option {
-        VariableOption::Value { name, .. } => format!("-var {}", name.escape_debug()),
-        VariableOption::File(_) => "-var-file".to_owned(),
-    }
 }

@@ -94,7 +94,41 @@ impl Policies {
                 .reporter
                 .warn(named.policy.warnings(), &named.sources);
         }
+        policies.check_types(loaded)?;
         Ok(policies)
+    }
+
+    /// Fails if a policy has misspelt a type of the root's providers.
+    fn check_types(&self, loaded: &LoadedRoot) -> Result<(), Error> {
+        if !self.0.iter().any(|named| named.policy.names_types()) {
+            return Ok(());
+        }
+
+        // The plan reports a provider whose schema is not available.
+        let requirements = loaded.root().requirements().iter();
+        let schemas: Vec<_> = requirements
+            .filter_map(|provider| loaded.providers().schema(&provider.package).ok())
+            .collect();
+        let known: BTreeSet<&str> = schemas
+            .iter()
+            .flat_map(|schema| {
+                [
+                    &schema.resources,
+                    &schema.data_sources,
+                    &schema.ephemerals,
+                    &schema.actions,
+                ]
+            })
+            .flat_map(|types| types.keys().map(String::as_str))
+            .collect();
+
+        for named in &self.0 {
+            let errors = named.policy.misspelt_types(&known);
+            if !errors.is_empty() {
+                return Err(Error::new(errors, named.sources.clone()));
+            }
+        }
+        Ok(())
     }
 
     /// The paths on disk that the policies at `paths` depend on.

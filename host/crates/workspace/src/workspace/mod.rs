@@ -92,7 +92,9 @@ impl Loader {
 
     pub fn open_with(&self, is_destroy: bool) -> Result<Workspace, Error> {
         self.require_stage_file()?;
-        self.open_root(UnlinkedRoot::read(self)?, is_destroy)
+        let unlinked = UnlinkedRoot::read(self)?;
+        self.refuse_ignored_stage(&unlinked.root)?;
+        self.open_root(unlinked, is_destroy)
     }
 
     /// Opens the state of a root that has been read already, and fills in the values of other

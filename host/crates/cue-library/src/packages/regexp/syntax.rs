@@ -143,7 +143,12 @@ impl<'p> Translator<'p> {
     fn repeat(&mut self, least: u32, most: Option<u32>) -> Result<()> {
         let inner = self.operand.ok_or("there is nothing to repeat")?;
         let product = inner.saturating_mul(most.unwrap_or(least.max(1)));
-        if product > MAXIMUM_REPETITIONS || most.is_some_and(|most| most < least) {
+        if product > MAXIMUM_REPETITIONS {
+            return Err(
+                "invalid repeat count: the limit is 1000, also for the product of nested counts",
+            );
+        }
+        if most.is_some_and(|most| most < least) {
             return Err("invalid repeat count");
         }
         let lazy = if self.eat("?") == self.has_flag('U') {

@@ -6,8 +6,8 @@
 
 use std::collections::HashMap;
 
-use pravo_model::plan::PlanDocument;
-use pravo_model::{Path, PathStep, Value};
+use pravo_model::plan::{PlanDocument, ResourceChange};
+use pravo_model::{Address, Path, PathStep, Value};
 
 use super::file::{PlanFileError, checked_contents, with_checksum};
 use super::never_read::NeverRead;
@@ -92,6 +92,33 @@ impl Plan {
             content: public,
             ..Self::default()
         }
+    }
+}
+
+impl Plan {
+    /// The first resource for which this plan has a sensitive value that is already known.
+    pub fn first_with_known_secret(&self) -> Option<&Address> {
+        let has_secret = |change: &&ResourceChange| {
+            [&change.before, &change.after].into_iter().any(|object| {
+                let mut object = object.clone();
+                let mut paths = change.sensitive.iter();
+                paths.any(|path| {
+                    part_mut(&mut object, path.steps()).is_some_and(|part| has_data(part))
+                })
+            })
+        };
+        let mut changes = self.document.changes.iter();
+        changes.find(has_secret).map(|change| &change.address)
+    }
+}
+
+/// Whether a value contains anything but nulls and unknowns.
+fn has_data(value: &Value) -> bool {
+    match value {
+        Value::Null | Value::Unknown => false,
+        Value::List(elements) => elements.iter().any(has_data),
+        Value::Map(entries) => entries.values().any(has_data),
+        _ => true,
     }
 }
 

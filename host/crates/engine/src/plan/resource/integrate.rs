@@ -395,7 +395,17 @@ impl Integrator<'_> {
                  is set",
                 body.address
             );
-            let error = Diagnostic::error("plan.prevent_destroy", text);
+            let mut error = Diagnostic::error("plan.prevent_destroy", text);
+            if !plan.replace_paths.is_empty() {
+                let paths: Vec<String> =
+                    plan.replace_paths.iter().map(ToString::to_string).collect();
+                error.help = format!(
+                    "the change of {} forces the replacement; to keep the object, revert that change",
+                    paths.join(", ")
+                )
+                .into();
+                error.cause = Some(pravo_diag::Cause::ProtectedReplacement);
+            }
             if !self.may_be_resolved_by_move(visited, &plan.planned) {
                 return Err(error);
             }

@@ -110,7 +110,7 @@ impl Mounts {
 /// Adds the advice that neither HCL's evaluator nor CUE's can give.
 pub(in crate::conversation) fn advise(error: &mut Diagnostic, cx: &Context) {
     if error.code == codes::HCL_LIMIT && error.help.is_empty() {
-        error.help = "raise the limit with --eval-steps or --eval-memory".into();
+        error.help = "no option raises this limit, so simplify the code or split it".into();
     }
     if let Some(name) = misplaced_input(error, cx) {
         error.help =

@@ -261,7 +261,9 @@ impl Embedder<'_> {
     ) -> Result<Expression, EmbedFailure> {
         let encoding = encoding(name, kind)?;
         let (shown, bytes) = self.read(name)?;
-        if encoding == Encoding::Data(Format::Toml) && bytes.trim_ascii().is_empty() {
+        if encoding == Encoding::Data(Format::Toml)
+            && pravo_files::decode_text(&bytes).is_ok_and(|text| text.trim().is_empty())
+        {
             let empty = EmptyEmbed::file(name, at, "a comment");
             self.reader.empty_embeds.push(empty);
         }

@@ -314,6 +314,10 @@ impl Workspace {
     /// Adds the slips, warnings, refusals and advice that may explain why the engine could not plan.
     fn explain_failure(&self, mut failure: pravo_engine::Failure) -> Error {
         let unpassed = self.loaded.self_references_besides(&failure.diagnostics);
+        let habits = self
+            .root()
+            .warnings_in_rejected_fields(&failure.diagnostics);
+        failure.diagnostics.extend(habits);
         failure.diagnostics.extend(
             self.roots
                 .warnings

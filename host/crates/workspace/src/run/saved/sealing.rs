@@ -31,6 +31,56 @@ impl Workspace {
         Ok(file.to_bytes())
     }
 
+    /// Fails if a plan that cannot be sealed holds a secret, because pipelines upload such files.
+    pub(super) fn refuse_unsealed_secrets(&self, plan: &Plan) -> Result<(), Error> {
+        let secret = match self.first_secret_variable(plan)? {
+            Some(name) => format!("the variable {name}"),
+            None => match plan.first_with_known_secret() {
+                Some(address) => format!("a sensitive value of {address}"),
+                None => return Ok(()),
+            },
+        };
+
+        let error = Diagnostic::error(
+            "plan.file",
+            format!("the plan was not saved, because its file would reveal {secret}"),
+        )
+        .with_detail(
+            "A saved plan is sealed with a key from its state, and this root has no state yet.",
+        )
+        .with_help(pravo_diag::message!(
+            "run {} once, and then plan again",
+            pravo_diag::Subcommand::StateCreate.command()
+        ));
+        Err(Error::of(error))
+    }
+
+    /// The name of a variable that the plan saves, and that is sensitive or supplies a secret.
+    fn first_secret_variable(&self, plan: &Plan) -> Result<Option<String>, Error> {
+        let (tags, variables) = codec::decode(plan.tags())?;
+        let sensitive = self.loaded.sensitive_tags();
+        for tag in &tags {
+            if let Some((name, _)) = tag.split_once('=')
+                && (sensitive.contains(name) || plan.secret_tags().contains(tag))
+            {
+                return Ok(Some(name.to_owned()));
+            }
+        }
+
+        let Some(project) = self.root().project() else {
+            return Ok(None);
+        };
+        let mut saved = variables
+            .sources
+            .iter()
+            .flat_map(|source| &source.variables);
+        let secret = saved.find(|variable| {
+            let declared = project.module.variables.get(variable.name.as_str());
+            variable.value.is_some() && declared.is_some_and(|declared| declared.sensitive)
+        });
+        Ok(secret.map(|variable| variable.name.clone()))
+    }
+
     /// The tags for the public part of a plan: its workspace, the tags that it prints, and those
     /// that select its state.
     fn public_tags(&self, plan: &Plan) -> Result<Vec<String>, Error> {
