@@ -86,7 +86,7 @@ fn no_file_is_read_without_the_option_and_other_options_take_precedence() {
 
 #[test]
 fn a_saved_plan_has_the_same_values_with_and_without_the_option() {
-    for (stage, option, size) in [("dev", OPTION, "1"), ("prod", "", "-3")] {
+    for (stage, option, name) in [("dev", OPTION, "\"none\""), ("prod", "", "\"a b\"")] {
         let repository = repository();
         let plan = format!("plan ./... --stage {stage} {OPTION} -var size=8 --out all.plan");
         repository.pravo(&plan).exits(0);
@@ -96,7 +96,8 @@ fn a_saved_plan_has_the_same_values_with_and_without_the_option() {
         repository
             .pravo(&format!("apply all.plan {option}"))
             .exits(0);
-        assert_eq!(output(&repository, "web", stage, "size"), size);
+        assert_eq!(output(&repository, "web", stage, "name"), name);
+        assert_eq!(output(&repository, "web", stage, "size"), "8");
         assert_eq!(output(&repository, "db", stage, "size"), "8");
     }
 }

@@ -99,42 +99,6 @@ fn a_first_plan_says_that_it_is_not_sealed_and_any_apply_adds_a_key() {
 }
 
 #[test]
-fn a_first_plan_with_a_secret_is_saved_only_once_it_can_be_sealed() {
-    let code = |password: &str| {
-        format!(
-            "package demo\nimport \"pravo.dev/providers/hashicorp/local\"\n\
-             $local: local.#Provider\n_password: {password}\n\
-             login: $local.#Resource.local_sensitive_file & {{filename: \"a\", content: _password}}\n"
-        )
-    };
-    for (password, option, secret) in [
-        (
-            "string @tag(password) @sensitive()",
-            "-t password=hunter",
-            "the variable password",
-        ),
-        (
-            "string @tag(password)",
-            "-t password=hunter",
-            "the variable password",
-        ),
-        ("\"hunter\"", "", "a sensitive value of login"),
-    ] {
-        let root = Sandbox::initialised(&code(password));
-        let plan = format!("plan --out saved {option}");
-        root.pravo(&plan)
-            .exits(1)
-            .says(&[secret, "pravo state create"]);
-        assert!(!root.path().join("saved").exists());
-
-        root.pravo(&format!("state create {option}")).exits(0);
-        root.pravo(&plan).exits(0);
-        assert!(!has_secret(&root, "saved"));
-        root.pravo("apply saved").exits(0);
-    }
-}
-
-#[test]
 fn a_plan_that_shows_something_else_is_not_applied() {
     let project = with_sealed_plan();
     let original = bytes(&project, "saved");
@@ -225,19 +189,10 @@ fn a_job_that_has_only_terraforms_state_seals_and_opens_plans() {
 fn each_root_of_a_plan_is_sealed_for_its_own_state() {
     let roots = Project::new(&[("one/main.tf", MAIN), ("two/main.tf", MAIN)]);
     roots.pravo("init ./... --approve").exits(0);
-    let first_plan = format!("plan ./... --out saved {FIRST}");
-    let refused = roots.pravo(&first_plan).exits(1);
-    refused.says(&[
-        "its file would reveal the variable password",
-        "state create",
-    ]);
-    assert!(!roots.path().join("saved").exists());
-
-    for root in ["one", "two"] {
-        roots.pravo(&format!("-C {root} state create")).exits(0);
-    }
-    roots.pravo(&first_plan).exits(0);
-    assert!(!has_secret(&roots, "saved"));
+    roots
+        .pravo(&format!("plan ./... --out saved {FIRST}"))
+        .exits(0)
+        .says(&[NOT_SEALED]);
     roots.pravo("apply saved").exits(0);
 
     roots

@@ -264,6 +264,7 @@ fn a_database_is_told_from_its_copy_and_may_be_reached_by_another_role() {
         )
     };
     in_database("dev", "init").exits(0);
+    in_database("dev", "state create").exits(0);
 
     in_database("dev", "plan --out saved").exits(0);
     in_database("prod", "apply saved")
@@ -297,6 +298,54 @@ fn a_database_is_told_from_its_copy_and_may_be_reached_by_another_role() {
     with(&root, &[("PRAVO_TAG_URL", &writer)], "apply saved")
         .exits(1)
         .says(&["It affects d."]);
+}
+
+#[test]
+fn a_first_plan_with_a_secret_is_saved_for_a_remote_state_only_once_it_can_be_sealed() {
+    let Some(server) = Postgres::start() else {
+        return;
+    };
+    server.sql("create database states");
+    let url = format!("postgres://pravo@127.0.0.1:{}/states", server.port);
+    let tagged = "the variable password";
+    let cases = [
+        (
+            "marked",
+            "string @tag(password) @sensitive()",
+            "-t password=hunter",
+            tagged,
+        ),
+        (
+            "unmarked",
+            "string @tag(password)",
+            "-t password=hunter",
+            tagged,
+        ),
+        ("written", "\"hunter\"", "", "a sensitive value of login"),
+    ];
+
+    for (name, password, option, secret) in cases {
+        let root = Sandbox::with(&format!(
+            r#"package demo
+            import "pravo.dev/providers/hashicorp/local"
+            $settings: state: postgres: {{url: "{url}", name: "{name}"}}
+            $local: local.#Provider
+            _password: {password}
+            login: $local.#Resource.local_sensitive_file & {{filename: "a", content: _password}}"#
+        ));
+        let pravo = |line: &str| with(&root, &[("PGPASSWORD", "test")], line);
+        pravo(&format!("init --approve {option}")).exits(0);
+
+        let plan = format!("plan --out saved {option}");
+        pravo(&plan).exits(1).says(&[secret, "pravo state create"]);
+        assert!(!root.path().join("saved").exists());
+
+        pravo(&format!("state create {option}")).exits(0);
+        pravo(&plan).exits(0);
+        let saved = std::fs::read(root.path().join("saved")).unwrap();
+        assert!(!String::from_utf8_lossy(&saved).contains("hunter"));
+        pravo("apply saved").exits(0);
+    }
 }
 
 #[test]

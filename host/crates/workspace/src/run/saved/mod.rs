@@ -176,17 +176,11 @@ impl Workspace {
         Ok(EncodedPlan { bytes, git_rule })
     }
 
-    /// Encodes a plan in plain text, and says so, unless that would reveal a known secret. The tags that may be part of a secret with a
+    /// Encodes a plan in plain text, and says so. The tags that may be part of a secret with a
     /// sensitive rule are left out, and the user has to pass them again for the apply.
     fn encode_unsealed(&self, mut plan: Plan) -> Result<Vec<u8>, Error> {
         let withheld = plan.withhold_tags();
-        // Terraform's own plans are never sealed, so a pipeline that was built for them guards its
-        // files. It also has no step in which it could create a state.
-        let is_for_terraform =
-            Syncer::active(&self.store).is_some() || self.loader.followed_backend()?.is_some();
-        if !is_for_terraform {
-            self.refuse_unsealed_secrets(&plan)?;
-        }
+        self.refuse_unsealed_secrets(&plan)?;
 
         let reporter = &self.loader.services.reporter;
         reporter.note(

@@ -8,6 +8,7 @@ use std::path::Path;
 
 use pravo_diag::Diagnostic;
 use pravo_engine::{Plan, SealedPlanFile};
+use pravo_model::settings::Location;
 use pravo_model::state::StateStore as _;
 use pravo_secrets::classifier::has_password;
 use pravo_state::AssumedChanges;
@@ -17,6 +18,7 @@ use super::{carried_state, codec, into_bytes, tags};
 use crate::base::advice::save_new_plan;
 use crate::parameters::saved::SavedVariables;
 use crate::run::plan::provenance;
+use crate::sync::Syncer;
 use crate::{Error, Loader, Workspace};
 
 impl Workspace {
@@ -31,8 +33,19 @@ impl Workspace {
         Ok(file.to_bytes())
     }
 
-    /// Fails if a plan that cannot be sealed holds a secret, because pipelines upload such files.
+    /// Fails if a plan that cannot be sealed holds a secret that only the readers of a remote state
+    /// should see, because pipelines upload such files.
     pub(super) fn refuse_unsealed_secrets(&self, plan: &Plan) -> Result<(), Error> {
+        // The apply writes the same secrets, in plain text, to another file on this machine.
+        if matches!(self.settings().state.location, Location::File(_)) {
+            return Ok(());
+        }
+        // Terraform's own plans are never sealed, so a pipeline that was built for them guards its
+        // files. It also has no step in which it could create a state.
+        if Syncer::active(&self.store).is_some() || self.loader.followed_backend()?.is_some() {
+            return Ok(());
+        }
+
         let secret = match self.first_secret_variable(plan)? {
             Some(name) => format!("the variable {name}"),
             None => match plan.first_with_known_secret() {
