@@ -27,6 +27,7 @@ fn a_variable_takes_its_type_from_its_field() {
         ("*0.5 | number", "2", "2"),
         ("*false | bool", "true", "true"),
         ("#Port", "80", "80"),
+        ("int & <=4 | error(\"at most four\")", "3", "3"),
         // A field that accepts a string gets one, as in `cue`.
         ("*1 | int | string", "3", "\"3\""),
         ("*1 | \"3\"", "3", "\"3\""),

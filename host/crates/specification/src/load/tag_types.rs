@@ -131,7 +131,7 @@ impl FieldTypes {
                         operands.filter_map(of_part).reduce(TagType::and)
                     }
                     BinaryOperator::Disjunction => operands
-                        .filter(|operand| !is_null(operand))
+                        .filter(|operand| !is_null(operand) && !self.is_error(operand))
                         .map(of_part)
                         .reduce(|first, second| first?.or(second?))?,
                     _ => None,
@@ -139,6 +139,15 @@ impl FieldTypes {
             }
             _ => None,
         }
+    }
+
+    /// Whether an alternative is `error("...")`, which accepts no value and only gives a message.
+    fn is_error(&self, alternative: &Expression) -> bool {
+        let Expression::Call(call) = alternative else {
+            return false;
+        };
+        matches!(&call.function, Expression::Identifier(name) if name.name == "error")
+            && !self.declarations.contains_key("error")
     }
 }
 
