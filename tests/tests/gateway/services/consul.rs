@@ -72,6 +72,25 @@ impl Project {
 }
 
 #[test]
+fn an_apply_in_a_stage_without_approvals_says_how_to_get_them() {
+    let Some(mut project) = Project::new(Mode::Seccomp, "", KEY) else {
+        return;
+    };
+    project.root.set(VARIABLE, TOKEN);
+    let root = &project.root;
+    root.pravo("init --approve").exits(0);
+    root.edit("// grants", r#"$settings: stages: ["dev", "prod"]"#);
+
+    let apply = format!("{APPLY} --stage prod");
+    root.pravo(&apply).exits(1).says(&["pravo init"]);
+    assert!(!project.has_key());
+
+    root.pravo("init --approve").exits(0);
+    root.pravo(&apply).exits(0);
+    assert!(project.has_key());
+}
+
+#[test]
 fn a_refusal_names_the_header_that_hides_a_token_in_a_variable_or_a_setting() {
     for (mode, is_setting) in [(Mode::Namespace, false), (Mode::Seccomp, true)] {
         let settings = if is_setting {

@@ -280,7 +280,10 @@ impl<'a> ResourceCalls<'a> {
         let marked = reply.value.as_mut().and_then(|object| {
             self.remove_marks(&mut object.value, &[&input.planned, &input.prior])
         });
-        let doubt = self.lease.plugin.refusal().or(marked);
+        let refusal = self.lease.plugin.refusal();
+        let doubt = refusal
+            .map(|refusal| self.session.explain_refusal(refusal))
+            .or(marked);
         Ok(ObservedApply {
             reply,
             crash: None,
