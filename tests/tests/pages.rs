@@ -58,6 +58,7 @@ pages! {
         encryption,
         cue_versions,
         dead_tests,
+        decoded_secrets,
         deletion_reasons,
         final_values,
         forgotten_variables,

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use super::evaluator::Evaluator;
+use super::evaluator::{Evaluator, UnreadableMember};
 use crate::builtin::{Demand, Failure, Function, Host, Openness};
-use crate::graph::{Datum, Flags, FrameId, Operand, ROOT, Run, Scalar};
+use crate::graph::{BottomId, Datum, ErrorCode, Flags, FrameId, Operand, ROOT, Run, Scalar, spans};
 use crate::program::{NULL_BY_DEFAULT, Presence};
+use crate::rules::conflicting_defaults::why_not_concrete;
 use crate::rules::{closedness, completion, errors, structs, undecided};
 use crate::session::Session;
 use crate::{Kinds, Node, Value};
@@ -34,6 +35,7 @@ impl FunctionHost<'_> {
         arguments: &[Value],
     ) -> Run<Result<Value, Failure>> {
         self.eval.calls.is_cyclic = false;
+        self.eval.calls.unreadable_member = None;
         let mut result = (function.code)(arguments, &mut self);
         if self.is_unknown {
             result = Ok(Value::Partial {
@@ -311,6 +313,15 @@ fn is_less(eval: &mut Evaluator, probe: Node) -> Run<Result<Option<bool>, Failur
     })
 }
 
+/// Remembers the `error` of the member that `failure` is about, and returns `failure`.
+fn note_unreadable(eval: &mut Evaluator, error: BottomId, failure: Failure) -> Failure {
+    eval.calls.unreadable_member = Some(UnreadableMember {
+        error,
+        failure: failure.clone(),
+    });
+    failure
+}
+
 /// Converts the top level of a node to a value, with a handle for each member. See [`Host::read`].
 fn read_one_level(eval: &mut Evaluator, handle: Node) -> Run<Result<Value, Failure>> {
     let unknown = |kinds| {
@@ -325,11 +336,12 @@ fn read_one_level(eval: &mut Evaluator, handle: Node) -> Run<Result<Value, Failu
         Operand::Node(node) => eval.graph.deref(node),
         Operand::Bottom(bottom) => {
             let reason = eval.report().diagnostic(bottom).summary;
-            return Ok(Err(if eval.graph.is_final(bottom) {
+            let failure = if eval.graph.is_final(bottom) {
                 Failure::Eval(reason.to_string())
             } else {
                 Failure::Incomplete(reason.to_string())
-            }));
+            };
+            return Ok(Err(note_unreadable(eval, bottom, failure)));
         }
     };
 
@@ -339,9 +351,11 @@ fn read_one_level(eval: &mut Evaluator, handle: Node) -> Run<Result<Value, Failu
         return unknown(kinds);
     }
     if !graph.is_composite(node) {
-        return Ok(Err(Failure::incomplete(format!(
-            "a value is not concrete: {kinds}"
-        ))));
+        let reason = why_not_concrete(graph, node, kinds);
+        let places = spans::of_node(graph, handle).into_iter().collect();
+        let error = eval.bottom(ErrorCode::Incomplete, handle, reason, places);
+        let failure = Failure::incomplete(format!("a value is not concrete: {kinds}"));
+        return Ok(Err(note_unreadable(eval, error, failure)));
     }
 
     if kinds == Kinds::LIST {

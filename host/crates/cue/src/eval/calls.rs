@@ -367,6 +367,9 @@ impl Evaluator {
     ) -> Run<Operand> {
         // The message may quote any member.
         self.tracer.add_read(self.calls.members.withheld);
+        let unreadable = self.calls.unreadable_member.take();
+        let cause = unreadable.filter(|member| member.failure == failure);
+
         let (code, text) = match failure {
             Failure::Incomplete(text) => (ErrorCode::Incomplete, text),
             Failure::Eval(text) => (self.calls.failure_code(), text),
@@ -378,7 +381,11 @@ impl Evaluator {
         } else {
             Reason::Uncomputable(text)
         };
-        Ok(Operand::Bottom(self.bottom_at(code, at, reason, expr)))
+        let error = self.bottom_at(code, at, reason, expr);
+        Ok(Operand::Bottom(match cause {
+            Some(member) => errors::caused_by_member(&mut self.graph, error, member.error),
+            None => error,
+        }))
     }
 }
 

@@ -10,6 +10,7 @@ use super::recheck::Recheck;
 use super::stalls::Retried;
 use super::unknown_choices::UnknownParts;
 use super::unknown_order::UnknownOrders;
+use crate::builtin::Failure;
 use crate::check::{ReadLog, Seen};
 use crate::graph::{
     BottomId, ErrorCode, FrameId, Graph, MAP_ENTRY, NO_NODE, Reason, Run, Stop, Task, TraceId,
@@ -105,7 +106,16 @@ pub(super) struct RunningCalls {
     pub interrupted: Option<Stop>,
     /// Whether the running function was given a constraint that contains its own call.
     pub is_cyclic: bool,
+    /// The last member of an argument that the running function could not read.
+    pub unreadable_member: Option<UnreadableMember>,
     pub members: WrappedMembers,
+}
+
+/// A member of an argument that has an error, or is not concrete.
+pub(super) struct UnreadableMember {
+    pub error: BottomId,
+    /// What the function was told. If the function fails with just this, the member is the cause.
+    pub failure: Failure,
 }
 
 impl RunningCalls {

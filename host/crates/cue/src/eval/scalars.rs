@@ -128,7 +128,7 @@ impl Evaluator {
             None => Datum::Value(value.clone()),
         };
         let expr = self.graph.push_datum(datum);
-        self.tracer.given.add_part(conjunct.expr, expr);
+        self.tracer.note_part(conjunct.expr, expr);
         let info = self.child_info(conjunct.info, arc, parent, false);
         self.add_conjunct(
             arc,

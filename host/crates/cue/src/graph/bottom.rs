@@ -96,6 +96,11 @@ pub(crate) struct BottomData {
     pub spans: Vec<Span>,
     /// Whether it was made from something that must not be shown.
     pub secret: bool,
+    /// Whether it has arisen at a selector such as `x.name`, whose label is written in the code.
+    pub is_at_selector: bool,
+    /// For a call that has failed because of a member of its argument, the error of that member,
+    /// which is reported in place of the call's. Otherwise `BottomId::NONE`.
+    pub member_error: BottomId,
 }
 
 /// One side of a conflict.

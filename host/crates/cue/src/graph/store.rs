@@ -92,6 +92,8 @@ impl Graph {
                 reason: Reason::Explicit,
                 spans: Vec::new(),
                 secret: false,
+                is_at_selector: false,
+                member_error: BottomId::NONE,
             }),
             data: Table::new(Datum::Scalar(Scalar::Null)),
             roots: vec![None; program.packages.len()],

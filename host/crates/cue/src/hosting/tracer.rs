@@ -6,15 +6,17 @@ use super::given::GivenData;
 use super::owners;
 use super::sensitive::SensitiveValues;
 use super::traces::{Marks, Trace, Traces};
-use crate::Node;
 use crate::graph::{Conjunct, ConjunctInfo, Flags, Graph, InfoId, NO_NODE, Phase, Task, TraceId};
-use crate::program::{ComprehensionId, Program};
+use crate::program::{ComprehensionId, ExprId, Program};
+use crate::{Map, Node};
 
 /// Dependency tracking for the host.
 pub(crate) struct Tracer {
     pub traces: Traces,
     pub given: GivenData,
     sensitive: SensitiveValues,
+    /// The marks of each field and element of data that was computed from a marked value.
+    marked_parts: Map<ExprId, Marks>,
     active: bool,
     reads: TraceId,
 }
@@ -30,6 +32,7 @@ impl Tracer {
             traces: Traces::default(),
             given: GivenData::default(),
             sensitive,
+            marked_parts: Map::default(),
             active,
             reads: TraceId::NONE,
         }
@@ -222,6 +225,13 @@ impl Tracer {
             return;
         }
         self.sensitive.note(graph, node, conjunct);
+        if let Some(&marks) = self.marked_parts.get(&conjunct.expr) {
+            let trace = self.traces.intern(Trace {
+                marks,
+                ..Trace::default()
+            });
+            self.add_to(graph, node, trace);
+        }
         if graph.checks_given_data
             && let Some(marks) = self.given.note(graph, node, conjunct.expr)
         {
@@ -233,6 +243,23 @@ impl Tracer {
                 true,
             );
             self.add_to(graph, node, trace);
+        }
+    }
+
+    /// Notes that the datum `part` is a field or an element of the datum `whole`.
+    ///
+    /// The part needs the marks itself. In `#Service & json.Unmarshal(secret)`, the definition
+    /// refers to its fields by their bare names, and so never reads the marked struct.
+    pub(crate) fn note_part(&mut self, whole: ExprId, part: ExprId) {
+        self.given.add_part(whole, part);
+        if !self.active {
+            return;
+        }
+
+        let inherited = self.marked_parts.get(&whole).copied().unwrap_or_default();
+        let marks = inherited.with(self.traces.get(self.reads).marks);
+        if marks != Marks::default() {
+            self.marked_parts.insert(part, marks);
         }
     }
 

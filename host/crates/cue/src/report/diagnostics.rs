@@ -37,6 +37,10 @@ impl ErrorReporter<'_> {
         if let Reason::Failed(diagnostic) = &data.reason {
             return (**diagnostic).clone();
         }
+        // The member's own error points at the slip, and has advice for it.
+        if data.member_error != BottomId::NONE {
+            return self.diagnostic(data.member_error);
+        }
 
         let is_custom =
             matches!(data.reason, Reason::Custom(_)) || !self.custom_messages(data).is_empty();
@@ -129,7 +133,9 @@ impl ErrorReporter<'_> {
                 Some("read one struct, and add the new fields to another".into())
             }
             Reason::NotAllowed(label, by) => self.nearest_field(by, label, Label::is_regular),
-            Reason::Undefined(label, node) if node != NO_NODE && is_public(label) => {
+            Reason::Undefined(label, node)
+                if node != NO_NODE && is_public(label) && !self.is_secret(node) =>
+            {
                 self.nearest_field(node, label, is_public)
             }
             Reason::Disjunction(ref failed) => {

@@ -15,11 +15,7 @@ const HIDDEN: &str =
 impl ErrorReporter<'_> {
     /// Whether an error, or one of its parts, may reveal a sensitive value.
     fn reveals_secret(&self, data: &BottomData) -> bool {
-        let own = data.secret
-            || (data.node != NO_NODE
-                && self
-                    .tracer
-                    .is_secret_trace(self.graph.node(self.graph.deref(data.node)).trace));
+        let own = data.secret || (data.node != NO_NODE && self.is_secret(data.node));
         let parts = match &data.reason {
             Reason::Disjunction(parts) => parts.as_slice(),
             _ => &[],
@@ -30,19 +26,21 @@ impl ErrorReporter<'_> {
             .any(|part| self.reveals_secret(part))
     }
 
+    /// Whether the value of a node, or the names of its fields, may come from a secret.
+    pub(super) fn is_secret(&self, node: Node) -> bool {
+        let trace = self.graph.node(self.graph.deref(node)).trace;
+        self.tracer.is_active() && self.tracer.is_secret_trace(trace)
+    }
+
     /// A diagnostic without the reason, if the reason could reveal a sensitive value. `None` if the
     /// error can be shown as it is.
     ///
-    /// A reason that names only types is shown, unless a label in the path is secret too. The path
+    /// A reason that quotes no value is shown, unless a label in the path is secret too. The path
     /// of a redacted error ends above the outermost label that may come from a secret.
     pub(super) fn redacted(&self, code: &str, data: &BottomData) -> Option<Diagnostic> {
-        let names_types_only = matches!(
-            data.reason,
-            Reason::WrongType { .. } | Reason::Operands(..) | Reason::NotConcrete(_)
-        );
         if !self.tracer.is_active()
             || !self.reveals_secret(data)
-            || (names_types_only && self.above_secret_labels(data.node) == data.node)
+            || (self.quotes_no_value(data) && self.above_secret_labels(data.node) == data.node)
         {
             return None;
         }
@@ -60,6 +58,24 @@ impl ErrorReporter<'_> {
             .find(|span| span.file != NOWHERE.file);
         let diagnostic = Diagnostic::error(code, summary).with_path(path);
         Some(diagnostic.at_known(known))
+    }
+
+    /// Whether the message of an error names only types, or a field whose name is written in the
+    /// code or shown in the error's path.
+    fn quotes_no_value(&self, data: &BottomData) -> bool {
+        match data.reason {
+            Reason::WrongType { .. }
+            | Reason::Operands(..)
+            | Reason::NotConcrete(_)
+            | Reason::Cycle => true,
+            Reason::NotAllowed(label, _) => self.graph.node(data.node).label == label,
+            // In `users[token]`, the missing label is itself the secret.
+            Reason::Undefined(..)
+            | Reason::MayChange(..)
+            | Reason::OptionalReference(_)
+            | Reason::RequiredMissing(_) => data.is_at_selector,
+            _ => false,
+        }
     }
 
     /// The nearest node, at or above `node`, whose path has no label that was computed from a

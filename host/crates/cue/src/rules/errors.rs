@@ -24,6 +24,8 @@ pub(crate) fn create(
         reason,
         spans,
         secret: tracer.reads_secret(),
+        is_at_selector: false,
+        member_error: BottomId::NONE,
     })
 }
 
@@ -36,8 +38,32 @@ pub(crate) fn create_at(
     reason: Reason,
     expr: ExprId,
 ) -> BottomId {
-    let span = spans::of_expr(graph, expr);
-    create(graph, tracer, code, at, reason, vec![span])
+    let data = BottomData {
+        code,
+        node: at,
+        reason,
+        spans: vec![spans::of_expr(graph, expr)],
+        secret: tracer.reads_secret(),
+        is_at_selector: matches!(graph.code().expr(expr), Expr::Select { .. }),
+        member_error: BottomId::NONE,
+    };
+    graph.push_bottom(data)
+}
+
+/// A copy of the error of a call, which is reported as `member_error`. Evaluation treats the copy
+/// like any other failed call.
+pub(crate) fn caused_by_member(
+    graph: &mut Graph,
+    call: BottomId,
+    member_error: BottomId,
+) -> BottomId {
+    match graph.bottom_data(call).cloned() {
+        Some(data) => graph.push_bottom(BottomData {
+            member_error,
+            ..data
+        }),
+        None => call,
+    }
 }
 
 /// Fails a node with an error at an expression.

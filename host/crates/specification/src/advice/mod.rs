@@ -406,7 +406,7 @@ fn call_of_own_field(error: &Diagnostic, at: Span, outline: &SourceIndex<'_>) ->
 fn self_reference(at: Span, outline: &SourceIndex<'_>) -> Option<String> {
     let WrittenField { name, .. } = outline
         .field_at(at)
-        .filter(|field| outline.text(field.value) == field.name)?;
+        .filter(|field| field.declares_name && outline.text(field.value) == field.name)?;
     Some(hides_outer_field(name, name))
 }
 

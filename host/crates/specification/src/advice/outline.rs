@@ -9,7 +9,7 @@ use pravo_diag::{Source, SourceMap, Span};
 
 use super::mentions::MentionGraph;
 use super::site::{SourceSite, SyntaxResolver};
-use super::syntax::{HOLDERS, Node};
+use super::syntax::{HOLDERS, Node, label};
 use crate::literals;
 use crate::load::{Encoding, TagRequest};
 use crate::requirements::PROVIDERS;
@@ -22,6 +22,8 @@ pub(super) struct WrittenField {
     /// Empty if the label is computed.
     pub(super) name: String,
     label: Span,
+    /// Whether the label is an identifier. A quoted label does not hide an outer field.
+    pub(super) declares_name: bool,
     pub(super) value: Span,
     /// The operands of `&` that are references.
     operands: Vec<Span>,
@@ -297,6 +299,7 @@ impl<'s> SourceIndex<'s> {
         WrittenField {
             name: literals::name(field.label.without_alias()).unwrap_or_default(),
             label: field.label.span(),
+            declares_name: label(field).is_some(),
             value,
             operands: references.map(Expression::span).collect(),
             missing_tag: tag

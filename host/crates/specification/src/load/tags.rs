@@ -452,14 +452,16 @@ fn invalid_value(
     sources: &SourceMap,
     attribute: &Attribute,
 ) -> Diagnostic {
-    // A pattern or a definition may mark the field.
-    let shown = if is_sensitive || super::has_marks(sources) {
-        SENSITIVE.to_owned()
+    let found = if is_sensitive {
+        format!(", not {SENSITIVE}")
+    } else if super::has_marks(sources) {
+        // A pattern or a definition may mark the field, so the value is left out.
+        String::new()
     } else {
-        format!("{text:?}")
+        format!(", not {text:?}")
     };
     let summary = format!(
-        "the variable {} expects a value of type {}, not {shown}",
+        "the variable {} expects a value of type {}{found}",
         request.name,
         request.kind()
     );

@@ -116,9 +116,9 @@ fn propose_for_stage(loader: &Loader, lock: &LockFile) -> Vec<Proposal> {
     let found = search::run(loader, lock);
     if found.is_partial && lock.binaries().next().is_some() {
         loader.services.reporter.advise(&message!(
-            "Note: the specification cannot be evaluated in full, so input files may lack \
-             permissions. {} says why.",
-            Subcommand::Validate
+            "Note: the specification has an error or lacks a variable, so input files may lack \
+             permissions. {} says what is wrong.",
+            Subcommand::Plan
         ));
     }
     for note in found.notes {
