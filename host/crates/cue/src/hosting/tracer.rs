@@ -321,7 +321,7 @@ impl Tracer {
     }
 
     /// Whether the running task has read a sensitive value.
-    pub(crate) fn reads_secret(&self) -> bool {
+    fn reads_secret(&self) -> bool {
         self.is_active() && self.is_secret_trace(self.reads)
     }
 
@@ -338,6 +338,13 @@ impl Tracer {
             });
             self.add_to(graph, arc, trace);
         }
+    }
+
+    /// Whether an error must not quote a value with this trace. An ephemeral value counts as a
+    /// secret, because providers often leave the attributes of ephemeral resources unmarked.
+    pub(crate) fn must_not_be_quoted(&self, trace: TraceId) -> bool {
+        let trace = self.traces.get(trace);
+        trace.marks.with(trace.guard_marks) != Marks::default()
     }
 
     pub(crate) fn is_secret_trace(&self, trace: TraceId) -> bool {

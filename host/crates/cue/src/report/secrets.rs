@@ -1,10 +1,11 @@
-//! Errors about sensitive values give their position and hide their reason.
+//! Errors about sensitive and ephemeral values give their position and hide their reason.
 
 use pravo_diag::Diagnostic;
 
 use super::reporter::ErrorReporter;
 use crate::Node;
 use crate::graph::{BottomData, Flags, NO_NODE, Reason, paths, spans};
+use crate::hosting::Marks;
 use crate::intern::Label;
 use crate::program::NOWHERE;
 
@@ -29,7 +30,7 @@ impl ErrorReporter<'_> {
     /// Whether the value of a node, or the names of its fields, may come from a secret.
     pub(super) fn is_secret(&self, node: Node) -> bool {
         let trace = self.graph.node(self.graph.deref(node)).trace;
-        self.tracer.is_active() && self.tracer.is_secret_trace(trace)
+        self.tracer.must_not_be_quoted(trace)
     }
 
     /// A diagnostic without the reason, if the reason could reveal a sensitive value. `None` if the
@@ -86,7 +87,10 @@ impl ErrorReporter<'_> {
         while at != NO_NODE {
             let data = self.graph.node(at);
             let guard = self.tracer.traces.get(data.trace).guard_marks;
-            if data.label != Label::NONE && !data.flags.contains(Flags::HOSTED) && guard.sensitive {
+            if data.label != Label::NONE
+                && !data.flags.contains(Flags::HOSTED)
+                && guard != Marks::default()
+            {
                 shown = data.parent;
             }
             at = data.parent;

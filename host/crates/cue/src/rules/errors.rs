@@ -9,7 +9,7 @@ use crate::hosting::Tracer;
 use crate::program::{Element, Expr, ExprId, ListId, Presence};
 use crate::{Kinds, Node};
 
-/// Creates an error. It is secret if the running task has read a sensitive value.
+/// Creates an error. It is secret if the running task has read a sensitive or ephemeral value.
 pub(crate) fn create(
     graph: &mut Graph,
     tracer: &Tracer,
@@ -23,7 +23,7 @@ pub(crate) fn create(
         node,
         reason,
         spans,
-        secret: tracer.reads_secret(),
+        secret: tracer.must_not_be_quoted(tracer.reads()),
         is_at_selector: false,
         member_error: BottomId::NONE,
     })
@@ -43,7 +43,7 @@ pub(crate) fn create_at(
         node: at,
         reason,
         spans: vec![spans::of_expr(graph, expr)],
-        secret: tracer.reads_secret(),
+        secret: tracer.must_not_be_quoted(tracer.reads()),
         is_at_selector: matches!(graph.code().expr(expr), Expr::Select { .. }),
         member_error: BottomId::NONE,
     };

@@ -391,7 +391,7 @@ fn unconfirmed_warning(group: &[AccountQuestion], reason: String) -> Option<Diag
         some_of(&instances)
     );
     let help = "the plan assumes that the skipped resources are in the account of your login; \
-                to check that, log in or wait for the service, and plan again";
+                to check that, fix the problem above, and plan again";
     Some(
         Diagnostic::warning(UNKNOWN_ACCOUNT, summary)
             .with_path(instances.first()?.to_string())
