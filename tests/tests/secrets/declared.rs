@@ -58,15 +58,24 @@ fn a_mark_works_in_lists_loops_and_groups() {
 #[test]
 fn errors_hide_a_marked_tag() {
     let sandbox = root("");
-    for code in [
-        r#"#S: =~"^x" @sensitive(), word: #S @tag(word)"#,
-        r#"#S: {...} @sensitive(), all: #S & {word: =~"^x" @tag(word)}"#,
-        "#S: int @sensitive(), word: #S @tag(word,type=int)",
+    for (code, message) in [
+        (
+            r#"#S: =~"^x" @sensitive(), word: #S @tag(word)"#,
+            "a (sensitive value) is invalid",
+        ),
+        (
+            r#"#S: {...} @sensitive(), all: #S & {word: =~"^x" @tag(word)}"#,
+            "a (sensitive value) is invalid",
+        ),
+        (
+            "#S: int @sensitive(), word: #S @tag(word,type=int)",
+            "the variable word expects a value of type int\n",
+        ),
     ] {
         sandbox.write("main.cue", format!("package p\n{code}"));
         let shown = sandbox.pravo("plan -t word=lantern").exits(1).stderr;
         assert!(
-            shown.contains("(sensitive value)") && !shown.contains("lantern"),
+            shown.contains(message) && !shown.contains("lantern"),
             "{shown}"
         );
     }
