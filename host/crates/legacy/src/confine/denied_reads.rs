@@ -17,8 +17,8 @@ use crate::inputs::denial_advice;
 /// Reports the protected files that one process and its children try to read.
 pub(super) struct DeniedReads {
     pub(super) unreadable: WithheldFiles,
-    /// The real paths of the files that the code names, which the process may read after all.
-    pub(super) named_files: Vec<PathBuf>,
+    /// The real paths among or within `unreadable` that the process may read after all.
+    pub(super) exceptions: Vec<PathBuf>,
     pub(super) resolver: PathResolver,
     pub(super) gateway: Arc<Gateway>,
 }
@@ -33,7 +33,8 @@ impl DeniedReads {
         let Some((protected, kind)) = self.unreadable.containing(&real) else {
             return;
         };
-        if real.is_file() && !self.named_files.contains(&real) {
+        let is_granted = self.exceptions.iter().any(|path| real.starts_with(path));
+        if real.is_file() && !is_granted {
             let shown = self.resolver.portable_path(protected, "..");
             let advice = denial_advice(&shown, kind, Access::Read);
             self.gateway

@@ -507,10 +507,18 @@ impl ProcessPolicy {
     /// watched: the configuration of any other provider names its files, and is checked beforehand.
     pub(super) fn denied_reads(&self, setup: &GatewaySetup) -> Option<DeniedReads> {
         let protection = self.protection.as_ref().filter(|_| self.runs_scripts)?;
-        let named_files = self.enforced.named_files.iter();
+
+        // The kernel's rules include the files that the code names, and the provider's own package
+        // if that is installed in `.pravo`.
+        let named_files = self.enforced.named_files.iter().map(|(real, _)| real);
+        let exceptions = (self.enforced.paths.keys())
+            .chain(named_files)
+            .filter(|real| protection.unreadable.containing(real).is_some())
+            .cloned()
+            .collect();
         Some(DeniedReads {
             unreadable: protection.unreadable.clone(),
-            named_files: named_files.map(|(real, _)| real.clone()).collect(),
+            exceptions,
             resolver: self.resolver.clone(),
             gateway: Arc::clone(&setup.gateway),
         })
