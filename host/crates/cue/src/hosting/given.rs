@@ -3,7 +3,6 @@
 
 use pravo_diag::FileId;
 
-use super::traces::Marks;
 use crate::graph::{Datum, FrameId, Graph};
 use crate::program::{Expr, ExprId};
 use crate::{Map, Node, Set, Value};
@@ -12,8 +11,8 @@ use crate::{Map, Node, Set, Value};
 pub(crate) struct GivenData {
     /// The file in which the host has written the data.
     pub file: Option<FileId>,
-    /// The results of functions and their parts, each with the marks of the arguments.
-    computed: Map<ExprId, Marks>,
+    /// The results of functions and their parts.
+    computed: Set<ExprId>,
     pub structs: Map<Node, GivenStruct>,
     /// The fields that loops have copied.
     pub copied_fields: Set<Node>,
@@ -33,21 +32,21 @@ pub(crate) struct GivenStruct {
 }
 
 impl GivenData {
-    pub(crate) fn add(&mut self, datum: ExprId, marks: Marks) {
-        self.computed.insert(datum, marks);
+    pub(crate) fn add(&mut self, datum: ExprId) {
+        self.computed.insert(datum);
     }
 
     /// The parts of given data are given too.
     pub(crate) fn add_part(&mut self, whole: ExprId, part: ExprId) {
-        if let Some(marks) = self.computed.get(&whole) {
-            self.add(part, *marks);
+        if self.is_computed(whole) {
+            self.add(part);
         }
     }
 
     /// Whether an expression is a function's result that is derived from given data, or a part of
     /// such a result.
     pub(crate) fn is_computed(&self, expr: ExprId) -> bool {
-        self.computed.contains_key(&expr)
+        self.computed.contains(&expr)
     }
 
     /// Whether an expression is in the file that the host has written the data to.
@@ -62,20 +61,22 @@ impl GivenData {
             || conjuncts.any(|one| self.is_computed(one.expr) || self.is_written(graph, one.expr))
     }
 
-    /// Notes that a node is unified with an expression. Returns its marks if it is given data.
-    pub(super) fn note(&mut self, graph: &Graph, node: Node, expr: ExprId) -> Option<Marks> {
+    /// Notes that a node is unified with an expression. Returns whether that is given data.
+    pub(super) fn note(&mut self, graph: &Graph, node: Node, expr: ExprId) -> bool {
         if self.is_written(graph, expr) {
             match graph.code().expr(expr) {
                 Expr::Struct(_) => self.structs.entry(node).or_default().is_written = true,
                 Expr::Call(_) => self.structs.entry(node).or_default().is_closed = true,
                 _ => {}
             }
-            return Some(Marks::default());
+            return true;
         }
-        let marks = *self.computed.get(&expr)?;
+        if !self.is_computed(expr) {
+            return false;
+        }
         if let Some(Datum::Value(Value::Struct(_))) = graph.datum_of(expr) {
             self.structs.entry(node).or_default().is_computed = true;
         }
-        Some(marks)
+        true
     }
 }

@@ -15,8 +15,8 @@ pub(crate) struct Tracer {
     pub traces: Traces,
     pub given: GivenData,
     sensitive: SensitiveValues,
-    /// The marks of each field and element of data that was computed from a marked value.
-    marked_parts: Map<ExprId, Marks>,
+    /// The marks of data that was computed from a marked value, and of its fields and elements.
+    marked_data: Map<ExprId, Marks>,
     active: bool,
     reads: TraceId,
 }
@@ -32,7 +32,7 @@ impl Tracer {
             traces: Traces::default(),
             given: GivenData::default(),
             sensitive,
-            marked_parts: Map::default(),
+            marked_data: Map::default(),
             active,
             reads: TraceId::NONE,
         }
@@ -225,24 +225,30 @@ impl Tracer {
             return;
         }
         self.sensitive.note(graph, node, conjunct);
-        if let Some(&marks) = self.marked_parts.get(&conjunct.expr) {
-            let trace = self.traces.intern(Trace {
-                marks,
-                ..Trace::default()
-            });
-            self.add_to(graph, node, trace);
-        }
-        if graph.checks_given_data
-            && let Some(marks) = self.given.note(graph, node, conjunct.expr)
-        {
+
+        let is_given = graph.checks_given_data && self.given.note(graph, node, conjunct.expr);
+        let marks = self.marks_of_datum(conjunct.expr);
+        if is_given || marks != Marks::default() {
             let trace = self.traces.intern_as(
                 Trace {
                     marks,
                     ..Trace::default()
                 },
-                true,
+                is_given,
             );
             self.add_to(graph, node, trace);
+        }
+    }
+
+    fn marks_of_datum(&self, datum: ExprId) -> Marks {
+        self.marked_data.get(&datum).copied().unwrap_or_default()
+    }
+
+    /// Gives a datum the `inherited` marks, and those of what the running task has read.
+    fn mark_datum(&mut self, datum: ExprId, inherited: Marks) {
+        let marks = inherited.with(self.traces.get(self.reads).marks);
+        if marks != Marks::default() {
+            self.marked_data.insert(datum, marks);
         }
     }
 
@@ -252,14 +258,8 @@ impl Tracer {
     /// refers to its fields by their bare names, and so never reads the marked struct.
     pub(crate) fn note_part(&mut self, whole: ExprId, part: ExprId) {
         self.given.add_part(whole, part);
-        if !self.active {
-            return;
-        }
-
-        let inherited = self.marked_parts.get(&whole).copied().unwrap_or_default();
-        let marks = inherited.with(self.traces.get(self.reads).marks);
-        if marks != Marks::default() {
-            self.marked_parts.insert(part, marks);
+        if self.active {
+            self.mark_datum(part, self.marks_of_datum(whole));
         }
     }
 
@@ -273,8 +273,8 @@ impl Tracer {
         if graph.checks_given_data
             && let Some(datum) = graph.node(node).conjuncts.last()
         {
-            self.given
-                .add(datum.expr, self.traces.get(self.reads).marks);
+            self.given.add(datum.expr);
+            self.mark_datum(datum.expr, Marks::default());
         }
     }
 

@@ -217,7 +217,11 @@ impl ErrorReporter<'_> {
     }
 
     /// The field names that a node's literals declare, filtered by `is_wanted`.
-    fn declared_names(&self, node: Node, is_wanted: impl Fn(Label) -> bool) -> Vec<String> {
+    pub(super) fn declared_names(
+        &self,
+        node: Node,
+        is_wanted: impl Fn(Label) -> bool,
+    ) -> Vec<String> {
         let mut out = Vec::new();
         for StructInfo { literal, .. } in &self.graph.node(node).structs {
             let Some(structure) = self.graph.code().struct_literal(*literal) else {

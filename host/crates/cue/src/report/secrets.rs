@@ -86,15 +86,31 @@ impl ErrorReporter<'_> {
         let mut at = node;
         while at != NO_NODE {
             let data = self.graph.node(at);
-            let guard = self.tracer.traces.get(data.trace).guard_marks;
             if data.label != Label::NONE
                 && !data.flags.contains(Flags::HOSTED)
-                && guard != Marks::default()
+                && self.has_secret_label(at)
             {
                 shown = data.parent;
             }
             at = data.parent;
         }
         shown
+    }
+
+    /// Whether the label of a field may come from a secret: it was computed from one, or it is a
+    /// key of a secret struct that the code does not spell out.
+    fn has_secret_label(&self, field: Node) -> bool {
+        let data = self.graph.node(field);
+        if self.tracer.traces.get(data.trace).guard_marks != Marks::default() {
+            return true;
+        }
+
+        let around = self.graph.deref(data.parent);
+        let marks_around = self.tracer.traces.get(self.graph.node(around).trace).marks;
+        data.label.is_regular()
+            && marks_around != Marks::default()
+            && self
+                .declared_names(around, |label| label == data.label)
+                .is_empty()
     }
 }
