@@ -42,14 +42,18 @@ pub(crate) fn label_text(graph: &Graph, label: Label) -> String {
 /// The path from the root to a node, such as `a.b[0]`. Operands and `let`s have no label, and are
 /// left out.
 pub(crate) fn path(graph: &Graph, node: Node) -> String {
-    let labels: Vec<Label> = graph
-        .ancestors(node)
-        .take(10_000)
-        .map(|at| graph.node(at).label)
-        .collect();
+    path_with(graph, node, |field| {
+        label_text(graph, graph.node(field).label)
+    })
+}
+
+/// Like [`path`], but `name_of` gives the text for each field on the way.
+pub(crate) fn path_with(graph: &Graph, node: Node, name_of: impl Fn(Node) -> String) -> String {
+    let nodes: Vec<Node> = graph.ancestors(node).take(10_000).collect();
 
     let mut out = String::new();
-    for label in labels.into_iter().rev() {
+    for at in nodes.into_iter().rev() {
+        let label = graph.node(at).label;
         match label.kind() {
             LabelKind::Anonymous => {}
             LabelKind::Index => {
@@ -59,7 +63,7 @@ pub(crate) fn path(graph: &Graph, node: Node) -> String {
                 if !out.is_empty() {
                     out.push('.');
                 }
-                out.push_str(&label_text(graph, label));
+                out.push_str(&name_of(at));
             }
         }
     }

@@ -62,7 +62,7 @@ impl ErrorReporter<'_> {
             return hidden;
         }
 
-        let path = paths::path(self.graph, blame::cycle_node(self.graph, data));
+        let path = self.path(blame::cycle_node(self.graph, data));
         let closest = match &data.reason {
             Reason::Disjunction(failed) if failed.len() > 1 && !is_custom => {
                 self.closest(failed, data.node)
@@ -99,10 +99,11 @@ impl ErrorReporter<'_> {
                 out = out.at(span, "");
             }
         }
-        if seen.is_empty()
-            && let Some(span) = spans::of_node(self.graph, data.node)
-        {
-            out = out.at(span, "");
+        if seen.is_empty() && self.is_below_secret_key(data.node) {
+            // The path does not say which field is meant, so the position has to.
+            out = out.at_known(self.span_around(data.node));
+        } else if seen.is_empty() {
+            out = out.at_known(spans::of_node(self.graph, data.node));
         }
 
         if let Reason::ConflictingDefaults(_, defaults) = &data.reason {
@@ -217,11 +218,7 @@ impl ErrorReporter<'_> {
     }
 
     /// The field names that a node's literals declare, filtered by `is_wanted`.
-    pub(super) fn declared_names(
-        &self,
-        node: Node,
-        is_wanted: impl Fn(Label) -> bool,
-    ) -> Vec<String> {
+    fn declared_names(&self, node: Node, is_wanted: impl Fn(Label) -> bool) -> Vec<String> {
         let mut out = Vec::new();
         for StructInfo { literal, .. } in &self.graph.node(node).structs {
             let Some(structure) = self.graph.code().struct_literal(*literal) else {
@@ -262,7 +259,7 @@ impl ErrorReporter<'_> {
                     );
                     out.push(
                         Diagnostic::error(codes::CUE_EVAL, text)
-                            .with_path(paths::path(self.graph, node))
+                            .with_path(self.path(node))
                             .at(spans::of_expr(self.graph, branch.expr), ""),
                     );
                 }

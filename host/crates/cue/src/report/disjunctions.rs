@@ -1,7 +1,7 @@
 //! The message for an empty disjunction: why each branch fails, and which came closest.
 
 use super::reporter::ErrorReporter;
-use crate::graph::{BottomData, BottomId, Culprit, Reason, Scalar, paths, versions};
+use crate::graph::{BottomData, BottomId, Culprit, Reason, Scalar, versions};
 use crate::program::Expr;
 use crate::{Kinds, Node};
 
@@ -221,7 +221,7 @@ impl ErrorReporter<'_> {
             .graph
             .bottom_data(bottom)
             .filter(|data| data.node != about)
-            .map(|data| paths::path(self.graph, data.node));
+            .map(|data| self.path(data.node));
         place
             .filter(|place| !place.is_empty())
             .map_or_else(|| why.clone(), |place| format!("{place}: {why}"))

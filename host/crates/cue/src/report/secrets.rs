@@ -4,9 +4,7 @@ use pravo_diag::Diagnostic;
 
 use super::reporter::ErrorReporter;
 use crate::Node;
-use crate::graph::{BottomData, Flags, NO_NODE, Reason, paths, spans};
-use crate::hosting::Marks;
-use crate::intern::Label;
+use crate::graph::{BottomData, NO_NODE, Reason};
 use crate::program::NOWHERE;
 
 /// Replaces the message.
@@ -28,7 +26,7 @@ impl ErrorReporter<'_> {
     }
 
     /// Whether the value of a node, or the names of its fields, may come from a secret.
-    pub(super) fn is_secret(&self, node: Node) -> bool {
+    pub(crate) fn is_secret(&self, node: Node) -> bool {
         let trace = self.graph.node(self.graph.deref(node)).trace;
         self.tracer.must_not_be_quoted(trace)
     }
@@ -36,16 +34,16 @@ impl ErrorReporter<'_> {
     /// A diagnostic without the reason, if the reason could reveal a sensitive value. `None` if the
     /// error can be shown as it is.
     ///
-    /// A reason that quotes no value is shown, unless a label in the path is secret too. The path
-    /// of a redacted error ends above the outermost label that may come from a secret.
+    /// Below a secret key, any value may be a copy of the key, as in `[Name=string]: name: Name`.
     pub(super) fn redacted(&self, code: &str, data: &BottomData) -> Option<Diagnostic> {
-        if !self.tracer.is_active()
-            || !self.reveals_secret(data)
-            || (self.quotes_no_value(data) && self.above_secret_labels(data.node) == data.node)
-        {
+        if !self.tracer.is_active() || self.quotes_no_value(data) {
             return None;
         }
-        let path = paths::path(self.graph, self.above_secret_labels(data.node));
+        if !self.reveals_secret(data) && !self.is_below_secret_key(data.node) {
+            return None;
+        }
+
+        let path = self.path(data.node);
         let summary = if path.is_empty() {
             HIDDEN.to_owned()
         } else {
@@ -55,14 +53,14 @@ impl ErrorReporter<'_> {
             .spans
             .iter()
             .copied()
-            .chain(spans::of_node(self.graph, data.node))
+            .chain(self.span_around(data.node))
             .find(|span| span.file != NOWHERE.file);
         let diagnostic = Diagnostic::error(code, summary).with_path(path);
         Some(diagnostic.at_known(known))
     }
 
     /// Whether the message of an error names only types, or a field whose name is written in the
-    /// code or shown in the error's path.
+    /// code or is left to the error's path.
     fn quotes_no_value(&self, data: &BottomData) -> bool {
         match data.reason {
             Reason::WrongType { .. }
@@ -77,40 +75,5 @@ impl ErrorReporter<'_> {
             | Reason::RequiredMissing(_) => data.is_at_selector,
             _ => false,
         }
-    }
-
-    /// The nearest node, at or above `node`, whose path has no label that was computed from a
-    /// secret.
-    fn above_secret_labels(&self, node: Node) -> Node {
-        let mut shown = node;
-        let mut at = node;
-        while at != NO_NODE {
-            let data = self.graph.node(at);
-            if data.label != Label::NONE
-                && !data.flags.contains(Flags::HOSTED)
-                && self.has_secret_label(at)
-            {
-                shown = data.parent;
-            }
-            at = data.parent;
-        }
-        shown
-    }
-
-    /// Whether the label of a field may come from a secret: it was computed from one, or it is a
-    /// key of a secret struct that the code does not spell out.
-    fn has_secret_label(&self, field: Node) -> bool {
-        let data = self.graph.node(field);
-        if self.tracer.traces.get(data.trace).guard_marks != Marks::default() {
-            return true;
-        }
-
-        let around = self.graph.deref(data.parent);
-        let marks_around = self.tracer.traces.get(self.graph.node(around).trace).marks;
-        data.label.is_regular()
-            && marks_around != Marks::default()
-            && self
-                .declared_names(around, |label| label == data.label)
-                .is_empty()
     }
 }

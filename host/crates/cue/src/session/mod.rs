@@ -27,3 +27,4 @@ pub use crate::hosting::{Answer, Marks, NodeSet, Question, QuestionSet, Trace, W
 pub use crate::inspect::gaps::{Gap, Holds, Place};
 pub use crate::inspect::{Choice, FieldArc, FieldClass, Shape};
 pub use crate::limits::{LimitExceeded, Limits, Stats};
+pub use crate::report::SENSITIVE_KEY;

@@ -186,9 +186,22 @@ impl Session {
         paths::label_text(&self.eval.graph, label)
     }
 
-    /// The CUE path of a node.
+    /// The CUE path of a node, for messages. A secret key is replaced by
+    /// [`SENSITIVE_KEY`](super::SENSITIVE_KEY).
     pub fn path(&self, node: Node) -> String {
-        paths::path(&self.eval.graph, node)
+        self.eval.report().path(node)
+    }
+
+    /// Whether the name of a field in a struct may come from a sensitive or ephemeral value.
+    pub fn is_secret_key(&self, parent: Node, name: &str) -> bool {
+        match self.eval.graph.scalars.texts.find(name) {
+            Some(text) => self
+                .eval
+                .report()
+                .is_secret_key(parent, Label::regular(text)),
+            // The name is in data that has not been expanded into fields.
+            None => self.eval.report().is_secret(parent),
+        }
     }
 
     /// Where a node was declared: the label of its first field, or its first expression.

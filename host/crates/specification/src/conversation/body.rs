@@ -20,7 +20,7 @@ use super::registry::{Resource, ResourceId};
 use super::scan::{ValueScan, schema_paths};
 use crate::evaluator::RootEvaluator;
 use crate::meta::MetaReader;
-use crate::names::qualified;
+use crate::names::{qualified, without_secret_keys};
 use crate::nodes;
 use crate::package::REPLACE_TRIGGERED_BY;
 use crate::schema::path::SchemaPath;
@@ -85,7 +85,7 @@ pub(super) fn read(
         cx.events.extend(warning.map(Box::new).map(Event::Warning));
     }
 
-    let mut errors = scan.errors(evaluator, address);
+    let mut errors = scan.errors(evaluator, resource.node, address);
     let mut reader = MetaReader {
         evaluator,
         address,
@@ -101,7 +101,7 @@ pub(super) fn read(
         Err(mismatches) => errors.extend(
             mismatches
                 .iter()
-                .map(|mismatch| mismatch.diagnostic(evaluator, address)),
+                .map(|mismatch| mismatch.diagnostic(evaluator, resource.node, address)),
         ),
     }
     conceal_secrets(&mut cx.sources, schema, &body.config);
@@ -317,7 +317,8 @@ fn misplaced_marks(
             || resource.kind != Kind::Ephemeral && !SchemaPath::resolve(block, path).write_only
     };
     let error = |code: &str, (path, node): &(Path, _), what: &str| {
-        let summary = format!("{}: {what}", qualified(&resource.address, path));
+        let path = without_secret_keys(&evaluator.session, resource.node, path);
+        let summary = format!("{}: {what}", qualified(&resource.address, &path));
         Diagnostic::error(code, summary)
             .with_path(resource.address.to_string())
             .at_known(evaluator.value_span(*node))

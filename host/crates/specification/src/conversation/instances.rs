@@ -234,7 +234,7 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option
         .into_iter()
         .partition(|(name, _)| name.starts_with('$'));
     let scan = ValueScan::of_fields(&evaluator.session, &fields);
-    errors.extend(scan.errors(evaluator, address));
+    errors.extend(scan.errors(evaluator, instance.node, address));
     MetaReader {
         evaluator,
         address,
@@ -251,7 +251,10 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option
 
     stringify_switches(&instance.schema, &mut fields);
     let config = typing::config(block, fields)
-        .map_err(|all| errors.extend(all.iter().map(|one| one.diagnostic(evaluator, address))))
+        .map_err(|mismatches| {
+            let mismatches = mismatches.iter();
+            errors.extend(mismatches.map(|one| one.diagnostic(evaluator, instance.node, address)));
+        })
         .ok()?;
 
     // `pravo init` reads these fields from the syntax, so the evaluation must agree with it.

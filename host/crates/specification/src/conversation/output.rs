@@ -18,7 +18,7 @@ use super::lookup;
 use super::parked::ParkedItems;
 use super::scan::ValueScan;
 use crate::evaluator::RootEvaluator;
-use crate::names::{qualified, suggestion};
+use crate::names::{qualified, suggestion, without_secret_keys};
 use crate::nodes::{self, HostKind};
 use crate::settings::PUBLISH;
 use crate::terraform::PROJECT;
@@ -401,14 +401,15 @@ fn read_node(
     // Only a value that is asked for by name has to be concrete.
     scan.defects
         .retain(|(.., defect)| node != evaluator.session.root() || matches!(defect, Defect::Error));
-    let mut errors = scan.errors(evaluator, name);
-    for (path, node) in scan.ephemeral {
+    let mut errors = scan.errors(evaluator, node, name);
+    for (path, value) in scan.ephemeral {
+        let path = without_secret_keys(&evaluator.session, node, &path);
         let summary = format!(
             "{} is ephemeral and cannot be output",
             qualified(name, &path)
         );
         errors.push(
-            Diagnostic::error("specification.ephemeral", summary).at_known(evaluator.span(node)),
+            Diagnostic::error("specification.ephemeral", summary).at_known(evaluator.span(value)),
         );
     }
 
@@ -439,11 +440,9 @@ fn read_node(
 
 /// The errors for all outputs that are neither concrete nor unknown.
 pub(super) fn not_concrete(evaluator: &RootEvaluator) -> Vec<Diagnostic> {
-    ValueScan::of(
-        &evaluator.session,
-        &export(evaluator, evaluator.session.root(), |_| false),
-    )
-    .errors(evaluator, "")
+    let root = evaluator.session.root();
+    let tree = export(evaluator, root, |_| false);
+    ValueScan::of(&evaluator.session, &tree).errors(evaluator, root, "")
 }
 
 /// Parses the path of an output. `None` is the empty path.

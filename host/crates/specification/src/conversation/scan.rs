@@ -11,7 +11,7 @@ use pravo_model::schema::Block;
 
 use crate::cycle;
 use crate::evaluator::RootEvaluator;
-use crate::names::qualified;
+use crate::names::{qualified, without_secret_keys};
 use crate::nodes::{self, HostKind};
 use crate::schema::path::SchemaPath;
 use crate::tree::{Data, Defect, Field, Tree};
@@ -86,12 +86,18 @@ impl ValueScan {
         }
     }
 
-    /// The errors for the defects. `owner` names the scanned value.
-    pub(super) fn errors(&self, evaluator: &RootEvaluator, owner: impl Display) -> Vec<Diagnostic> {
+    /// The errors for the defects. `owner` is the scanned value, and `name` is what to call it.
+    pub(super) fn errors(
+        &self,
+        evaluator: &RootEvaluator,
+        owner: Node,
+        name: impl Display,
+    ) -> Vec<Diagnostic> {
         self.defects
             .iter()
             .flat_map(|(path, node, defect)| {
-                explain(evaluator, &qualified(&owner, path), *node, *defect)
+                let path = without_secret_keys(&evaluator.session, owner, path);
+                explain(evaluator, &qualified(&name, &path), *node, *defect)
             })
             .collect()
     }

@@ -10,7 +10,7 @@ use pravo_model::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting}
 use pravo_model::{Address, Entries, Name, Path, PathStep, Type, Value};
 
 use crate::evaluator::RootEvaluator;
-use crate::names::qualified;
+use crate::names::{qualified, without_secret_keys};
 use crate::tree::{Data, Field, Tree};
 
 /// A value that does not fit the schema.
@@ -39,8 +39,15 @@ impl Mismatch {
         self
     }
 
-    pub(crate) fn diagnostic(&self, evaluator: &RootEvaluator, owner: &Address) -> Diagnostic {
-        let path = qualified(owner, &self.path);
+    /// The error for a mismatch in the resource or instance at the node `owner`.
+    pub(crate) fn diagnostic(
+        &self,
+        evaluator: &RootEvaluator,
+        owner: Node,
+        address: &Address,
+    ) -> Diagnostic {
+        let path = without_secret_keys(&evaluator.session, owner, &self.path);
+        let path = qualified(address, &path);
         let summary = format!(
             "{path}: the provider expects {}, found {}",
             self.expected, self.found

@@ -560,7 +560,7 @@ pub(super) fn evaluated(
     }
     let tree = Tree::configured(&evaluator.session, node);
     let scan = ValueScan::of(&evaluator.session, &tree);
-    let errors = scan.errors(evaluator, evaluator.session.path(node));
+    let errors = scan.errors(evaluator, node, evaluator.session.path(node));
     if errors.is_empty() {
         Ok((tree, scan))
     } else {

@@ -1,0 +1,72 @@
+//! Keeps the keys of secrets out of paths. In a table from tokens to users, the keys are the secret.
+
+use pravo_diag::Span;
+
+use super::reporter::ErrorReporter;
+use crate::Node;
+use crate::graph::{Flags, NO_NODE, paths, quote, spans};
+use crate::hosting::Marks;
+use crate::intern::Label;
+use crate::program::Declared;
+
+/// Replaces a secret key in a path.
+pub const SENSITIVE_KEY: &str = "(sensitive key)";
+
+impl ErrorReporter<'_> {
+    /// The path of a node, with a placeholder for each secret key.
+    pub(crate) fn path(&self, node: Node) -> String {
+        paths::path_with(self.graph, node, |field| {
+            if self.has_secret_key(field) {
+                quote(SENSITIVE_KEY)
+            } else {
+                paths::label_text(self.graph, self.graph.node(field).label)
+            }
+        })
+    }
+
+    /// Whether the path of a node has a secret key.
+    pub(super) fn is_below_secret_key(&self, node: Node) -> bool {
+        self.graph.ancestors(node).any(|at| self.has_secret_key(at))
+    }
+
+    /// The nearest code around a field of decoded data, which has no position of its own.
+    pub(super) fn span_around(&self, node: Node) -> Option<Span> {
+        self.graph
+            .ancestors(node)
+            .find_map(|at| spans::of_node(self.graph, at))
+    }
+
+    /// Whether a label in the struct `parent` may come from a secret: the struct is marked, or the
+    /// field was computed from a marked value. A label that the code spells out is no secret.
+    pub(crate) fn is_secret_key(&self, parent: Node, label: Label) -> bool {
+        if !self.tracer.is_active() || !label.is_regular() {
+            return false;
+        }
+
+        let parent = self.graph.deref(parent);
+        let trace_of = |node| self.tracer.traces.get(self.graph.node(node).trace);
+        let is_guarded = |node| trace_of(node).guard_marks != Marks::default();
+        let is_marked = trace_of(parent).marks != Marks::default();
+        let is_computed =
+            is_guarded(parent) && self.graph.find_arc(parent, label).is_some_and(is_guarded);
+        (is_marked || is_computed) && !self.is_spelled_out(parent, label)
+    }
+
+    /// Whether the label of a field is a secret key. A hosted struct's label is part of an address,
+    /// and addresses are never hidden.
+    fn has_secret_key(&self, field: Node) -> bool {
+        let data = self.graph.node(field);
+        data.parent != NO_NODE
+            && !data.flags.contains(Flags::HOSTED)
+            && self.is_secret_key(data.parent, data.label)
+    }
+
+    /// Whether one of the struct literals of a node declares a field with this label.
+    fn is_spelled_out(&self, node: Node, label: Label) -> bool {
+        let structs = &self.graph.node(node).structs;
+        structs
+            .iter()
+            .flat_map(|one| self.graph.code().declarations(one.literal))
+            .any(|declared| matches!(declared, Declared::Field(field) if field.label == label))
+    }
+}
