@@ -2,9 +2,12 @@
 //! through.
 
 use pravo_cue::program::Presence;
-use pravo_cue::session::{Choice, FailureId, Origin, Outcome, Question, Session, Shape};
+use pravo_cue::session::{
+    Choice, FailureId, Origin, Outcome, Question, SENSITIVE_KEY, Session, Shape,
+};
 use pravo_cue::{Label, LabelKind, Node, QuestionId, Set};
 use pravo_model::specification::Kind;
+use pravo_model::{Path, PathStep};
 
 /// The argument of the `@host` attribute, which generated packages put on structs whose unset
 /// fields pravo supplies.
@@ -239,4 +242,27 @@ impl Relation {
             Some(_) => Self::Copy,
         }
     }
+}
+
+/// A path below the node `owner`, with a placeholder for each key that may come from a secret.
+pub(crate) fn without_secret_keys(session: &Session, owner: Node, path: &Path) -> Path {
+    let mut shown = path.clone();
+    let mut node = owner;
+    for step in &mut shown.0 {
+        let parent = session.answered_node(resolve_default(session, node));
+        let child = match step {
+            PathStep::Attribute(name) | PathStep::Key(name) => {
+                let child = session.member(parent, name);
+                if session.is_secret_key(parent, name) {
+                    *name = SENSITIVE_KEY.into();
+                }
+                child
+            }
+            PathStep::Index(index) => session.field(parent, Label::index(*index as usize)),
+            PathStep::Element(_) => None,
+        };
+        // A member without a node of its own has the marks of its parent.
+        node = child.unwrap_or(parent);
+    }
+    shown
 }

@@ -20,7 +20,7 @@ use super::registry::{Resource, ResourceId};
 use super::scan::{ValueScan, schema_paths};
 use crate::evaluator::RootEvaluator;
 use crate::meta::MetaReader;
-use crate::names::{qualified, without_secret_keys};
+use crate::names::qualified;
 use crate::nodes;
 use crate::package::REPLACE_TRIGGERED_BY;
 use crate::schema::path::SchemaPath;
@@ -317,7 +317,7 @@ fn misplaced_marks(
             || resource.kind != Kind::Ephemeral && !SchemaPath::resolve(block, path).write_only
     };
     let error = |code: &str, (path, node): &(Path, _), what: &str| {
-        let path = without_secret_keys(&evaluator.session, resource.node, path);
+        let path = nodes::without_secret_keys(&evaluator.session, resource.node, path);
         let summary = format!("{}: {what}", qualified(&resource.address, &path));
         Diagnostic::error(code, summary)
             .with_path(resource.address.to_string())

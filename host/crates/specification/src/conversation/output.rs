@@ -18,7 +18,7 @@ use super::lookup;
 use super::parked::ParkedItems;
 use super::scan::ValueScan;
 use crate::evaluator::RootEvaluator;
-use crate::names::{qualified, suggestion, without_secret_keys};
+use crate::names::{qualified, suggestion};
 use crate::nodes::{self, HostKind};
 use crate::settings::PUBLISH;
 use crate::terraform::PROJECT;
@@ -403,7 +403,7 @@ fn read_node(
         .retain(|(.., defect)| node != evaluator.session.root() || matches!(defect, Defect::Error));
     let mut errors = scan.errors(evaluator, node, name);
     for (path, value) in scan.ephemeral {
-        let path = without_secret_keys(&evaluator.session, node, &path);
+        let path = nodes::without_secret_keys(&evaluator.session, node, &path);
         let summary = format!(
             "{} is ephemeral and cannot be output",
             qualified(name, &path)

@@ -11,7 +11,7 @@ use pravo_model::schema::Block;
 
 use crate::cycle;
 use crate::evaluator::RootEvaluator;
-use crate::names::{qualified, without_secret_keys};
+use crate::names::qualified;
 use crate::nodes::{self, HostKind};
 use crate::schema::path::SchemaPath;
 use crate::tree::{Data, Defect, Field, Tree};
@@ -96,7 +96,7 @@ impl ValueScan {
         self.defects
             .iter()
             .flat_map(|(path, node, defect)| {
-                let path = without_secret_keys(&evaluator.session, owner, path);
+                let path = nodes::without_secret_keys(&evaluator.session, owner, path);
                 explain(evaluator, &qualified(&name, &path), *node, *defect)
             })
             .collect()

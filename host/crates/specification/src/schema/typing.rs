@@ -10,7 +10,8 @@ use pravo_model::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting}
 use pravo_model::{Address, Entries, Name, Path, PathStep, Type, Value};
 
 use crate::evaluator::RootEvaluator;
-use crate::names::{qualified, without_secret_keys};
+use crate::names::qualified;
+use crate::nodes;
 use crate::tree::{Data, Field, Tree};
 
 /// A value that does not fit the schema.
@@ -46,7 +47,7 @@ impl Mismatch {
         owner: Node,
         address: &Address,
     ) -> Diagnostic {
-        let path = without_secret_keys(&evaluator.session, owner, &self.path);
+        let path = nodes::without_secret_keys(&evaluator.session, owner, &self.path);
         let path = qualified(address, &path);
         let summary = format!(
             "{path}: the provider expects {}, found {}",
