@@ -159,7 +159,9 @@ fn leave_out_secrets(value: &mut Value, hidden: &Marks) -> Vec<String> {
 }
 
 fn sensitive_error(path: &str, hidden: &Marks) -> Diagnostic {
-    let summary = if hidden.here() {
+    let summary = if hidden.here() && path.is_empty() {
+        "the root is sensitive as a whole".to_owned()
+    } else if hidden.here() {
         format!("{path} is sensitive")
     } else {
         format!("a part of {path} is sensitive")
