@@ -8,7 +8,7 @@ use pravo_cue_library::INTEGER_BITS;
 use pravo_diag::Span;
 
 use crate::Node;
-use crate::graph::{Conjunct, Graph, NodeData, ROOT, Run, Scalar, Stop, paths, spans};
+use crate::graph::{Conjunct, Graph, NodeData, ROOT, Run, Scalar, Stop, spans};
 use crate::program::ExprId;
 
 /// How many bytes one text may take.
@@ -120,8 +120,10 @@ impl LimitExceeded {
 pub(crate) struct Budget {
     limits: Limits,
     stats: Stats,
-    /// The first limit that was exceeded.
+    /// The first limit that was exceeded. Its path is empty until the error is reported.
     exceeded: Option<LimitExceeded>,
+    /// The node at which that limit was exceeded.
+    exceeded_at: Option<Node>,
     /// How many expressions are being evaluated inside each other.
     nesting: u32,
     /// The bytes that a running export holds.
@@ -210,17 +212,11 @@ impl Budget {
 
     /// Sets the memory that a running export holds, and checks the limits. The export passes 0 when
     /// it ends.
-    pub(crate) fn hold(
-        &mut self,
-        graph: &Graph,
-        bytes: usize,
-        at: Node,
-    ) -> Result<(), LimitExceeded> {
+    pub(crate) fn hold(&mut self, graph: &Graph, bytes: usize, at: Node) -> Run<()> {
         self.charge(bytes.saturating_sub(self.outside));
         self.outside = bytes;
         if self.count_step(graph, at) {
             self.check(graph, at, ExprId::NONE)
-                .map_err(|_| self.limit_error(graph))
         } else {
             Ok(())
         }
@@ -236,10 +232,9 @@ impl Budget {
     }
 
     /// Checks the memory limit now.
-    pub(crate) fn check_memory(&mut self, graph: &Graph) -> Result<(), LimitExceeded> {
+    pub(crate) fn check_memory(&mut self, graph: &Graph) -> Run<()> {
         if self.memory(graph) > self.limits.bytes {
-            self.exceed(graph, BYTES, self.limits.bytes as u64, ROOT, ExprId::NONE);
-            return Err(self.limit_error(graph));
+            return Err(self.exceed(graph, BYTES, self.limits.bytes as u64, ROOT, ExprId::NONE));
         }
         Ok(())
     }
@@ -298,18 +293,17 @@ impl Budget {
     }
 
     /// Checks the nesting depth of an exported value.
-    pub(crate) fn too_deep(
+    pub(crate) fn check_export_depth(
         &mut self,
         graph: &Graph,
         node: Node,
         depth: usize,
-    ) -> Option<LimitExceeded> {
+    ) -> Run<()> {
         let limit = self.limits.depth.min(EXPORTED_LEVELS);
         if depth <= limit as usize {
-            return None;
+            return Ok(());
         }
-        self.exceed(graph, "levels", u64::from(limit), node, ExprId::NONE);
-        Some(self.limit_error(graph))
+        Err(self.exceed(graph, "levels", u64::from(limit), node, ExprId::NONE))
     }
 
     /// Records that the limit on `what` is exceeded at a node, unless another limit was exceeded
@@ -323,7 +317,6 @@ impl Budget {
         expr: ExprId,
     ) -> Stop {
         if self.exceeded.is_none() {
-            let path = shortened(paths::path(graph, at));
             let is_written = expr != ExprId::NONE && expr.is_expression();
             let span = if is_written {
                 Some(graph.code().span(expr))
@@ -333,23 +326,33 @@ impl Budget {
             self.exceeded = Some(LimitExceeded {
                 what,
                 limit,
-                path,
+                path: String::new(),
                 span,
                 stats: self.stats(graph),
             });
+            self.exceeded_at = Some(at);
         }
         Stop::Limit
     }
 
-    /// The limit that was exceeded.
-    pub(crate) fn limit_error(&self, graph: &Graph) -> LimitExceeded {
-        self.exceeded.clone().unwrap_or_else(|| LimitExceeded {
+    /// The limit that was exceeded. `path_of` names the place, because the budget cannot tell which
+    /// keys are secret.
+    pub(crate) fn limit_error(
+        &self,
+        graph: &Graph,
+        path_of: impl FnOnce(Node) -> String,
+    ) -> LimitExceeded {
+        let mut error = self.exceeded.clone().unwrap_or_else(|| LimitExceeded {
             what: "steps",
             limit: self.limits.steps,
             path: String::new(),
             span: None,
             stats: self.stats(graph),
-        })
+        });
+        if let Some(node) = self.exceeded_at {
+            error.path = shortened(path_of(node));
+        }
+        error
     }
 
     /// An estimate of the bytes in use.

@@ -4,8 +4,7 @@ use pravo_diag::{Diagnostic, Span};
 
 use crate::Node;
 use crate::graph::{
-    BottomId, Disjunct, Flags, FrameId, Graph, NO_NODE, Phase, Scalar, TaskCode, paths, spans,
-    versions,
+    BottomId, Disjunct, Flags, FrameId, Graph, NO_NODE, Phase, Scalar, TaskCode, spans, versions,
 };
 use crate::intern::Label;
 use crate::program::{Declared, Expr, ExprId, NOWHERE, Presence, StructId};
@@ -141,11 +140,16 @@ impl Read {
             .then_some(node)
     }
 
-    /// The error for a read that no longer holds because of the node `changed`. If skipped code has
-    /// made that node unknown, `skipped` is the span of the code.
-    pub(crate) fn error(&self, graph: &Graph, changed: Node, skipped: Option<Span>) -> Diagnostic {
-        let path = Some(paths::path(graph, changed)).filter(|path| !path.is_empty());
-        let name = path.as_deref().unwrap_or("a value");
+    /// The error for a read that no longer holds because of the node `changed`, whose path is
+    /// `path`. If skipped code has made that node unknown, `skipped` is the span of the code.
+    pub(crate) fn error(
+        &self,
+        graph: &Graph,
+        changed: Node,
+        path: &str,
+        skipped: Option<Span>,
+    ) -> Diagnostic {
+        let name = if path.is_empty() { "a value" } else { path };
         let label = match self.seen {
             Seen::Absent(_) => "this found it absent",
             Seen::Value(ReadSummary::Members(_)) => "this saw other members",
@@ -173,7 +177,7 @@ impl Read {
         error
             .with_detail("The code gives another result on the final values, so this evaluation cannot be trusted.")
             .with_help("keep the fields that a loop or a condition reads apart from those that it sets; if nothing here depends on its own result, please report this as a bug in pravo")
-            .with_path(path.unwrap_or_default())
+            .with_path(path)
     }
 }
 

@@ -116,7 +116,7 @@ impl Evaluator {
                 Ok(false) | Err(Stop::Wait(_)) => {
                     self.fail_at(ErrorCode::Cycle, node, Reason::Cycle, conjunct.expr);
                 }
-                Err(Stop::Limit) => return Err(self.budget.limit_error(&self.graph)),
+                Err(Stop::Limit) => return Err(self.limit_error()),
             }
         }
         Ok(())

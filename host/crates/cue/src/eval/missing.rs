@@ -12,7 +12,7 @@ use super::member_tests::MemberTests;
 use super::variants::ChoicePosition;
 use crate::graph::{
     BottomId, Conjunct, Datum, ErrorCode, Flags, FrameId, Hosted, InfoId, Operand, Phase, Reason,
-    Run, TraceId, paths, spans, versions,
+    Run, TraceId, spans, versions,
 };
 use crate::intern::Label;
 use crate::program::{Expr, ExprId, FieldDeclaration, NOWHERE, Presence};
@@ -345,7 +345,7 @@ impl Evaluator {
         if let Some((at, name)) = tag.and_then(|tag| self.missing.unset_tags.get(*tag)) {
             let summary = format!("the variable {name} is required, because it has no default");
             let error = Diagnostic::error(codes::CUE_INCOMPLETE, summary).at(*at, "");
-            return error.with_path(paths::path(&self.graph, input));
+            return error.with_path(self.report().path(input));
         }
         let reason = Reason::Text("field is required but not present".into());
         let error = self.bottom(ErrorCode::Incomplete, input, reason, Vec::new());

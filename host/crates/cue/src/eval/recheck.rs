@@ -296,7 +296,8 @@ impl Evaluator {
             Some(id) if is_unknown => Some(self.effects.cause_of(*id).at),
             _ => None,
         };
-        let mut error = read.error(&self.graph, changed, skipped);
+        let path = self.report().path(changed);
+        let mut error = read.error(&self.graph, changed, &path, skipped);
 
         if matches!(verdict, ReadVerdict::OtherIterations(id) if self.is_changed_by(outdated, id, None))
         {
@@ -322,7 +323,7 @@ impl Evaluator {
     }
 
     fn limit_diagnostic(&mut self) -> Diagnostic {
-        let limit = self.budget.limit_error(&self.graph);
+        let limit = self.limit_error();
         Diagnostic::error("cue.limit", limit.to_string())
             .with_help(limit.help())
             .with_path(limit.path)

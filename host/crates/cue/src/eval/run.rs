@@ -194,7 +194,7 @@ impl Evaluator {
             self.schedule
                 .end_attempt(&mut self.graph, &self.tracer, node);
             if let Err(Stop::Limit) = result {
-                return Err(self.budget.limit_error(&self.graph));
+                return Err(self.limit_error());
             }
         }
 
@@ -205,7 +205,15 @@ impl Evaluator {
         self.check_assumed()?;
         self.check_postponed()?;
         self.measure_tables();
-        self.budget.check_memory(&self.graph)
+        self.budget
+            .check_memory(&self.graph)
+            .map_err(|_| self.limit_error())
+    }
+
+    /// The error for the limit that has stopped the evaluation.
+    pub(crate) fn limit_error(&self) -> LimitExceeded {
+        self.budget
+            .limit_error(&self.graph, |node| self.report().path(node))
     }
 
     /// Settles one node as far as it goes without questions; for tools that look at single values.
@@ -228,7 +236,7 @@ impl Evaluator {
                         .fail(pending::field_around(&self.graph, assumed.at), bottom);
                 }
                 Ok(false) | Err(Stop::Wait(_)) => {}
-                Err(Stop::Limit) => return Err(self.budget.limit_error(&self.graph)),
+                Err(Stop::Limit) => return Err(self.limit_error()),
             }
         }
         Ok(())

@@ -85,9 +85,7 @@ impl TreeBuilder<'_> {
     /// Converts a node with everything below it, and charges the result to the session's budget.
     /// `depth` is the node's distance from the top of the tree.
     fn node(&mut self, node: Node, depth: usize) -> Result<Tree, LimitExceeded> {
-        if let Some(exceeded) = self.session.too_deep(node, depth) {
-            return Err(exceeded);
-        }
+        self.session.check_export_depth(node, depth)?;
         let tree = stacker::maybe_grow(96 * 1024, 1024 * 1024, || self.node_inside(node, depth))?;
         self.held += own_size(&tree, depth);
         self.session.hold(self.held, node)?;

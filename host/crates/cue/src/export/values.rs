@@ -81,9 +81,7 @@ fn read_node(
     depth: usize,
     held: &mut usize,
 ) -> Result<Option<Value>, LimitExceeded> {
-    if let Some(exceeded) = session.too_deep(node, depth) {
-        return Err(exceeded);
-    }
+    session.check_export_depth(node, depth)?;
     let Some(concrete) = session.concrete(node) else {
         return Ok(None);
     };

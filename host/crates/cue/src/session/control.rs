@@ -186,7 +186,8 @@ impl Session {
     /// Sets the memory that a running export holds, and checks the limits. The export passes 0 when
     /// it ends.
     pub(crate) fn hold(&mut self, bytes: usize, at: Node) -> Result<(), LimitExceeded> {
-        self.eval.budget.hold(&self.eval.graph, bytes, at)
+        let checked = self.eval.budget.hold(&self.eval.graph, bytes, at);
+        checked.map_err(|_| self.eval.limit_error())
     }
 
     /// The length of the longest text that an export can pay for.
@@ -195,8 +196,16 @@ impl Session {
     }
 
     /// Checks the nesting depth of an exported value.
-    pub(crate) fn too_deep(&mut self, node: Node, depth: usize) -> Option<LimitExceeded> {
-        self.eval.budget.too_deep(&self.eval.graph, node, depth)
+    pub(crate) fn check_export_depth(
+        &mut self,
+        node: Node,
+        depth: usize,
+    ) -> Result<(), LimitExceeded> {
+        let checked = self
+            .eval
+            .budget
+            .check_export_depth(&self.eval.graph, node, depth);
+        checked.map_err(|_| self.eval.limit_error())
     }
 
     /// The bytes that the values of a call may still take.
