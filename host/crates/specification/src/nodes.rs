@@ -244,6 +244,11 @@ impl Relation {
     }
 }
 
+/// Whether the key `name` in the value of `node` may come from a secret.
+pub(crate) fn is_secret_key(session: &Session, node: Node, name: &str) -> bool {
+    session.is_secret_key(session.answered_node(resolve_default(session, node)), name)
+}
+
 /// A path below the node `owner`, with a placeholder for each key that may come from a secret.
 pub(crate) fn without_secret_keys(session: &Session, owner: Node, path: &Path) -> Path {
     let mut shown = path.clone();

@@ -413,17 +413,8 @@ fn read_node(
         );
     }
 
-    if is_published
-        && errors.is_empty()
-        && !matches!(tree.data, Data::Struct(_))
-        && !tree.is_unknown()
-    {
-        let summary = format!(
-            "{PUBLISH} must be a struct of named values, such as {PUBLISH}: network_id: vpc.id"
-        );
-        errors.push(
-            Diagnostic::error("specification.publish", summary).at_known(evaluator.span(node)),
-        );
+    if is_published && errors.is_empty() {
+        errors.extend(check_published_names(evaluator, node, &tree).err());
     }
 
     let mut sensitive: Vec<Path> = scan.sensitive.into_iter().map(|(path, _)| path).collect();
@@ -436,6 +427,41 @@ fn read_node(
     } else {
         Err(errors)
     }
+}
+
+/// Checks that `$publish` is a struct whose keys may be shown. Plans, policies and other roots
+/// refer to an output by its name, so that name cannot be a secret.
+fn check_published_names(
+    evaluator: &RootEvaluator,
+    node: Node,
+    published: &Tree,
+) -> Result<(), Diagnostic> {
+    let error = |summary: String| {
+        Diagnostic::error("specification.publish", summary).at_known(evaluator.span(node))
+    };
+
+    if published.is_unknown() {
+        return Ok(());
+    }
+    let Data::Struct(outputs) = &published.data else {
+        return Err(error(format!(
+            "{PUBLISH} must be a struct of named values, such as {PUBLISH}: network_id: vpc.id"
+        )));
+    };
+
+    let has_secret_name = outputs
+        .iter()
+        .any(|(name, _)| nodes::is_secret_key(&evaluator.session, node, name));
+    if has_secret_name {
+        let summary = format!("the name of an output in {PUBLISH} depends on a sensitive value");
+        let help = "publish the secret under a name of your own, as in $publish: login: …\n\
+                    if the names are no secret, write them out, as in $publish: {user: _, password: _}\n\
+                    in a loop, unmark only the keys or the condition: for name in fn.Nonsensitive(fn.Keys(login)) {(name): login[name]}";
+        return Err(error(summary)
+            .with_detail("Plans and other roots show the names of outputs.")
+            .with_help(help));
+    }
+    Ok(())
 }
 
 /// The errors for all outputs that are neither concrete nor unknown.
