@@ -38,7 +38,7 @@ impl Copies {
             .map(|text| skeleton(&unescaped(text)))
             .collect();
         let mut copies = Self::default();
-        for secret in secrets.0.iter().collect::<BTreeSet<_>>() {
+        for secret in secrets.strings.iter().collect::<BTreeSet<_>>() {
             let whole = unescaped(secret);
             copies.add_secret(&whole, secret.len(), &public);
             // Percent signs are decoded later, since decoding could create separators that split a

@@ -23,7 +23,7 @@ pub struct Masker {
 impl Masker {
     /// Masks these secrets from now on, whether they are plain, escaped or encoded.
     pub fn learn(&mut self, secrets: &Secrets) {
-        let distinct: BTreeSet<_> = secrets.0.iter().collect();
+        let distinct: BTreeSet<_> = secrets.strings.iter().chain(&secrets.keys).collect();
         for secret in distinct {
             self.learn_one(secret);
         }
@@ -233,6 +233,27 @@ mod tests {
             masker.mask_log("1999-02-03T kube-t0ken {0x5a, 0x51} {0xc000}"),
             "1999-02-03T (sensitive value) {(sensitive value)} {0xc000}"
         );
+    }
+
+    #[test]
+    fn a_key_is_masked_if_it_looks_like_a_token() {
+        let tokens = [
+            "tok_4f9a8b7c",
+            "550e8400-e29b-41d4-a716-446655440000",
+            "xKqLmZpWvNbRtYsDfGhJc",
+        ];
+        let names = ["password", "postgres16", "private_key_pem_pkcs8"];
+        let entries = tokens.iter().chain(&names).map(|key| (*key, true.into()));
+        let mut secrets = Secrets::default();
+        secrets.add(&pravo_model::Value::object(entries));
+
+        for token in tokens {
+            assert_eq!(secrets.redact(token), SENSITIVE);
+            assert!(!secrets.occur_in(token));
+        }
+        for name in names {
+            assert_eq!(secrets.redact(name), name);
+        }
     }
 
     #[test]

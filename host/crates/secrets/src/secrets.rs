@@ -13,39 +13,51 @@ use crate::{FRAGMENT, MIN_LENGTH, subscription};
 
 /// The strings in sensitive values.
 #[derive(Clone, Default)]
-pub struct Secrets(pub(crate) Vec<Arc<str>>);
+pub struct Secrets {
+    pub(crate) strings: Vec<Arc<str>>,
+    /// The keys that look like tokens, as in a table from tokens to users. They are masked in text,
+    /// but an attribute that repeats a key does not count as a copy of a secret.
+    pub(crate) keys: Vec<Arc<str>>,
+}
 
 impl Secrets {
-    /// Adds every string and number in a value, and passes them to each
+    /// Adds every string, number and token-like key in a value, and passes them to each
     /// [`Subscription`](crate::Subscription).
     pub fn add(&mut self, value: &Value) {
         match value {
             Value::String(text) => self.push(text.as_str().into()),
             Value::Number(number) => self.push(number.to_string().into()),
             Value::List(elements) => elements.iter().for_each(|element| self.add(element)),
-            Value::Map(entries) => entries.values().for_each(|element| self.add(element)),
+            Value::Map(entries) => {
+                for (key, entry) in entries.iter() {
+                    if looks_like_token(key) {
+                        self.push_key(key.as_str().into());
+                    }
+                    self.add(entry);
+                }
+            }
             Value::Null | Value::Unknown | Value::Bool(_) => {}
         }
     }
 
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.strings.is_empty() && self.keys.is_empty()
     }
 
     /// Whether a string is a secret or contains a whole one.
     pub fn occur_in(&self, text: &str) -> bool {
-        self.0.iter().any(|secret| quotes(text, secret))
+        self.strings.iter().any(|secret| quotes(text, secret))
     }
 
     /// Whether a string is the checksum of a secret.
     pub fn have_checksum(&self, text: &str) -> bool {
         Checksum::parse(text)
-            .is_some_and(|checksum| self.0.iter().any(|secret| checksum.is_of(secret)))
+            .is_some_and(|checksum| self.strings.iter().any(|secret| checksum.is_of(secret)))
     }
 
     /// Whether a string is a secret, contains one, or is part of one.
     pub fn overlap(&self, text: &str) -> bool {
-        self.0.iter().any(|secret| overlap(text, secret))
+        self.strings.iter().any(|secret| overlap(text, secret))
     }
 
     /// Removes the secrets and their fragments from a message.
@@ -60,7 +72,7 @@ impl Secrets {
     /// What a request or a response may contain: each secret and its secret parts.
     pub fn texts(&self) -> BTreeSet<String> {
         let mut texts = BTreeSet::new();
-        for secret in &self.0 {
+        for secret in &self.strings {
             let certain = parts(secret)
                 .into_iter()
                 .filter(|part| part.secrecy == Secrecy::Certain);
@@ -72,8 +84,26 @@ impl Secrets {
 
     fn push(&mut self, secret: Arc<str>) {
         subscription::publish(&secret);
-        self.0.push(secret);
+        self.strings.push(secret);
     }
+
+    fn push_key(&mut self, key: Arc<str>) {
+        subscription::publish_key(&key);
+        self.keys.push(key);
+    }
+}
+
+/// Whether a key of a sensitive map looks generated. Most keys are names such as `password` or
+/// `postgres16`, and masking those would make messages unreadable.
+fn looks_like_token(key: &str) -> bool {
+    const SHORTEST_TOKEN: usize = 12;
+    const LONGEST_WORD: usize = 20;
+
+    let is_random = |word: &str| {
+        let has_digit = word.contains(|c: char| c.is_ascii_digit());
+        word.len() > LONGEST_WORD || word.len() >= FRAGMENT && has_digit
+    };
+    key.len() >= SHORTEST_TOKEN && key.split(|c: char| !c.is_alphanumeric()).any(is_random)
 }
 
 /// Whether a short string, such as a tag, equals `secret`, contains it, or is part of it.

@@ -19,6 +19,7 @@ static INBOXES: Mutex<Vec<Weak<Mutex<Inbox>>>> = Mutex::new(Vec::new());
 #[derive(Default)]
 struct Inbox {
     seen: HashSet<Arc<str>>,
+    seen_keys: HashSet<Arc<str>>,
     unread: Secrets,
     /// The secrets that have come through [`publish_declared`].
     seen_declared: HashSet<Arc<str>>,
@@ -61,12 +62,12 @@ pub fn publish_declared(block: &Block, object: &Value) {
     for value in sensitive_values(block.into(), object) {
         secrets.add(value);
     }
-    secrets.0.retain(|secret| !is_timestamp(secret));
+    secrets.strings.retain(|secret| !is_timestamp(secret));
     for inbox in inboxes {
         let mut inbox = lock(&inbox);
-        for secret in &secrets.0 {
+        for secret in &secrets.strings {
             if inbox.seen_declared.insert(Arc::clone(secret)) {
-                inbox.unread_declared.0.push(Arc::clone(secret));
+                inbox.unread_declared.strings.push(Arc::clone(secret));
             }
         }
     }
@@ -95,7 +96,17 @@ pub(crate) fn publish(secret: &Arc<str>) {
     for inbox in lock(&INBOXES).iter().filter_map(Weak::upgrade) {
         let mut inbox = lock(&inbox);
         if inbox.seen.insert(Arc::clone(secret)) {
-            inbox.unread.0.push(Arc::clone(secret));
+            inbox.unread.strings.push(Arc::clone(secret));
+        }
+    }
+}
+
+/// Like [`publish`], for a key of a sensitive map.
+pub(crate) fn publish_key(key: &Arc<str>) {
+    for inbox in lock(&INBOXES).iter().filter_map(Weak::upgrade) {
+        let mut inbox = lock(&inbox);
+        if inbox.seen_keys.insert(Arc::clone(key)) {
+            inbox.unread.keys.push(Arc::clone(key));
         }
     }
 }

@@ -91,6 +91,24 @@ fn an_apply_in_a_stage_without_approvals_says_how_to_get_them() {
 }
 
 #[test]
+fn the_activity_log_masks_a_token_that_is_a_key_of_a_sensitive_map() {
+    let resources = r#"tenants: $consul.#Resource.consul_key_prefix & {
+        path_prefix: "tenants/"
+        subkeys: {tok_4f9a8b7c6d: "acme", fallback: "nobody"} @sensitive()
+    }"#;
+    let Some(mut project) = Project::new(Mode::Seccomp, "", resources) else {
+        return;
+    };
+    project.root.set(VARIABLE, TOKEN);
+    project.root.pravo("init --approve").exits(0);
+    project.root.pravo(APPLY).exits(0);
+
+    let activity = project.root.pravo("activity").exits(0);
+    let activity = activity.prints(&["/kv/tenants/(sensitive value)", "/kv/tenants/fallback"]);
+    assert!(!activity.stdout.contains("4f9a8b7c"), "{}", activity.stdout);
+}
+
+#[test]
 fn a_refusal_names_the_header_that_hides_a_token_in_a_variable_or_a_setting() {
     for (mode, is_setting) in [(Mode::Namespace, false), (Mode::Seccomp, true)] {
         let settings = if is_setting {
