@@ -418,6 +418,16 @@ fn read_node(
     }
 
     let mut sensitive: Vec<Path> = scan.sensitive.into_iter().map(|(path, _)| path).collect();
+    // The names have been checked, so a mark on the whole struct only has to hide the values.
+    if is_published
+        && sensitive.contains(&Path::root())
+        && let Data::Struct(outputs) = &tree.data
+    {
+        sensitive = outputs
+            .iter()
+            .map(|(name, _)| Path::attribute(name.clone()))
+            .collect();
+    }
     sensitive.sort();
     if errors.is_empty() {
         Ok(Output {
@@ -454,9 +464,9 @@ fn check_published_names(
         .any(|(name, _)| nodes::is_secret_key(&evaluator.session, node, name));
     if has_secret_name {
         let summary = format!("the name of an output in {PUBLISH} depends on a sensitive value");
-        let help = "publish the secret under a name of your own, as in $publish: login: …\n\
-                    if the names are no secret, write them out, as in $publish: {user: _, password: _}\n\
-                    in a loop, unmark only the keys or the condition: for name in fn.Nonsensitive(fn.Keys(login)) {(name): login[name]}";
+        let help = "choose the names yourself: $publish: login: secret, or $publish: {user: secret.user, password: secret.password}\n\
+                    if a loop only tests a secret, unmark its condition: if fn.Nonsensitive(value != null)\n\
+                    if everybody may read the keys, unmark them: for key in fn.Nonsensitive(fn.Keys(secret)) {(key): secret[key]}";
         return Err(error(summary)
             .with_detail("Plans and other roots show the names of outputs.")
             .with_help(help));
