@@ -91,6 +91,7 @@ pages! {
         roots,
         sandbox,
         secrets,
+        secrets_in_data,
         spellings,
         state_history,
         syncing,

@@ -222,6 +222,7 @@ fn file_of(value: Expression) -> File {
         span,
         declarations,
         experiments: Default::default(),
+        is_generated_data: false,
         comments: Default::default(),
     }
 }
@@ -253,6 +254,7 @@ fn nest_under(file: File, label: Label) -> File {
         span,
         declarations: vec![Declaration::Field(Box::new(field))],
         experiments: Default::default(),
+        is_generated_data: false,
         comments: Default::default(),
     }
 }

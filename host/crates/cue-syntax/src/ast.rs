@@ -26,6 +26,9 @@ pub struct File {
     pub declarations: Vec<Declaration>,
     /// The experiments enabled by the language version or by `@experiment(…)`.
     pub experiments: Experiments,
+    /// Whether a program has written the file from data. The parser never sets this. In such a
+    /// file, a field with `@mark(sensitive)` is a secret in all its parts, including their keys.
+    pub is_generated_data: bool,
     /// Comments that belong to no declaration.
     pub comments: Comments,
 }

@@ -1,6 +1,7 @@
 //! Loads the packages that a package imports, directly or transitively.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use pravo_cue::syntax::ast::File;
 use pravo_cue::syntax::{Options as ParseOptions, Parsed, parse_file};
@@ -122,6 +123,19 @@ pub(crate) fn parse_generated(
         name: package_name(without_qualifier(path)),
         files: vec![file].into(),
     })
+}
+
+/// Like [`parse_generated`], for a file that holds values, some of which may be marked as secrets.
+pub(crate) fn parse_generated_data(
+    sources: &mut SourceMap,
+    path: &str,
+    text: String,
+) -> Result<Package, Vec<Diagnostic>> {
+    let mut package = parse_generated(sources, path, text)?;
+    for file in Arc::make_mut(&mut package.files) {
+        file.is_generated_data = true;
+    }
+    Ok(package)
 }
 
 /// Every import path of the files, with its position.

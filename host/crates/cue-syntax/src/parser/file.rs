@@ -101,6 +101,7 @@ impl Parser<'_> {
             span,
             declarations,
             experiments: self.experiments,
+            is_generated_data: false,
             comments: Comments::default(),
         };
         file.comments.set(rest);

@@ -58,7 +58,9 @@ pub(super) struct Lowering<'c, 'a> {
     pub is_cyclic: bool,
     /// The comprehension that is being lowered, if its clauses may yield more than once.
     pub repeated_by: Option<Span>,
-    /// Whether the field that is being lowered, or one around it, has `@sensitive()`.
+    /// The file that is being lowered.
+    pub file: Option<&'a crate::syntax::ast::File>,
+    /// Whether the field that is being lowered, or one around it, is declared as sensitive.
     pub is_sensitive: bool,
     /// The values of such fields.
     pub sensitive: Vec<crate::program::ExprId>,
@@ -92,6 +94,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             used_imports,
             path: Vec::new(),
             above: Vec::new(),
+            file: None,
             is_sensitive: false,
             sensitive: Vec::new(),
             labels: Vec::new(),

@@ -66,6 +66,7 @@ pub(super) fn file(declarations: Vec<Declaration>) -> ast::File {
         span: NOWHERE,
         declarations,
         experiments: Default::default(),
+        is_generated_data: false,
         comments: Default::default(),
     }
 }

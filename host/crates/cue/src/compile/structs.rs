@@ -22,6 +22,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             scope.names.insert(name, NameBinding::Import(index));
         }
 
+        self.file = Some(file);
         let declarations: Vec<&ast::Declaration> = file.body().collect();
         let id = self.structure(scope, &declarations, file.span);
         if let Some(literal) = self.code.structs.get_mut(id.0 as usize) {
@@ -53,6 +54,10 @@ impl<'c, 'a> Lowering<'c, 'a> {
         self.declare(&mut scope, declarations);
         self.enter(scope);
 
+        // The content of an embedded file keeps its positions in that file.
+        let is_data = self
+            .file
+            .is_some_and(|file| file.is_generated_data || span.file != file.span.file);
         let mut literal = StructLiteral {
             declarations: Vec::with_capacity(declarations.len()),
             constraints: Vec::new(),
@@ -65,6 +70,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             explicit_open: self.experiments.explicit_open,
             deferred: false,
             redeclares: false,
+            is_data,
             repeated_by: self.repeated_by,
             attributes: None,
             span,
@@ -185,10 +191,16 @@ impl<'c, 'a> Lowering<'c, 'a> {
 
     /// Lowers a field, and notes its value as sensitive if the field or one around it has
     /// `@sensitive()`. The mark is on the value and not the field, so that it goes wherever the
-    /// value is unified.
+    /// value is unified. In generated data, `@mark(sensitive)` has the same effect.
     fn field_with_mark(&mut self, field: &'a ast::Field) -> Option<Declared> {
+        let is_generated_data = self.file.is_some_and(|file| file.is_generated_data);
+        let declares_secret = |attribute: &ast::Attribute| {
+            attribute.name() == "sensitive"
+                || is_generated_data && attribute.text == "@mark(sensitive)"
+        };
+
         let outer = self.is_sensitive;
-        self.is_sensitive |= field.attributes.iter().any(|one| one.name() == "sensitive");
+        self.is_sensitive |= field.attributes.iter().any(declares_secret);
         let declared = self.field(field);
         if std::mem::replace(&mut self.is_sensitive, outer)
             && let Some(

@@ -361,6 +361,7 @@ fn format_without_layout(value: ast::Expression) -> String {
         span,
         declarations,
         experiments: Default::default(),
+        is_generated_data: false,
         comments,
     };
     format_made(&file, Format::default()).trim().to_owned()

@@ -96,6 +96,8 @@ pub struct StructLiteral {
     pub deferred: bool,
     /// Whether a field is declared in it, and as optional or required besides.
     pub redeclares: bool,
+    /// Whether it was made from data, such as an embedded file, so that no code names its fields.
+    pub is_data: bool,
     /// The nearest comprehension around that repeats it, by its span.
     pub repeated_by: Option<Span>,
     /// Attributes of the struct itself.

@@ -61,12 +61,15 @@ impl ErrorReporter<'_> {
             && self.is_secret_key(data.parent, data.label)
     }
 
-    /// Whether one of the struct literals of a node declares a field with this label.
+    /// Whether one of the struct literals of a node declares a field with this label. Literals that
+    /// were made from data do not count.
     fn is_spelled_out(&self, node: Node, label: Label) -> bool {
         let structs = &self.graph.node(node).structs;
         structs
             .iter()
-            .flat_map(|one| self.graph.code().declarations(one.literal))
+            .filter_map(|one| self.graph.code().struct_literal(one.literal))
+            .filter(|literal| !literal.is_data)
+            .flat_map(|literal| &literal.declarations)
             .any(|declared| matches!(declared, Declared::Field(field) if field.label == label))
     }
 }

@@ -144,6 +144,7 @@ pub(super) fn file(value: Expression) -> File {
         span,
         declarations,
         experiments: Default::default(),
+        is_generated_data: false,
         comments: Default::default(),
     }
 }

@@ -234,7 +234,7 @@ impl CuePolicy {
             "plan.cue",
             text::plan_text(&package.name, plan, circumstances.published),
         );
-        let parsed = pravo_cue::syntax::parse_file(
+        let mut parsed = pravo_cue::syntax::parse_file(
             &sources,
             plan_file,
             &pravo_cue::syntax::Options::default(),
@@ -242,6 +242,7 @@ impl CuePolicy {
         if parsed.diagnostics.iter().any(Diagnostic::is_error) {
             return Err(parsed.diagnostics);
         }
+        parsed.file.is_generated_data = true;
         Arc::make_mut(&mut package.files).push(parsed.file);
         let evaluator = RootEvaluator::new(
             &package,

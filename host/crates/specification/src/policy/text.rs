@@ -154,6 +154,7 @@ fn invocations(out: &mut String, source: usize, invocations: &[Invocation]) {
             quote(provider)
         );
         write_value(out, source, config, &mut Path::root(), sensitive);
+        out.push_str(mark(&Path::root(), sensitive));
         out.push_str("},\n");
     }
     out.push_str("\t]\n");

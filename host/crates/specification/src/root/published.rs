@@ -13,7 +13,7 @@ use pravo_secrets::SENSITIVE;
 
 use super::unknowns;
 use crate::evaluator::RootEvaluator;
-use crate::imports::parse_generated;
+use crate::imports::{parse_generated, parse_generated_data};
 use crate::literals;
 use crate::load::Package;
 use crate::names::suggestion;
@@ -101,7 +101,7 @@ impl Published {
             );
             hash.update(text.as_bytes());
 
-            let parsed = parse_generated(&mut sources.clone(), name, text.clone());
+            let parsed = parse_generated_data(&mut sources.clone(), name, text.clone());
             let file = sources.add(format!("published by {name}"), shown.unwrap_or(text));
             if !marks.is_empty() {
                 self.secret_files.push(file);

@@ -27,7 +27,7 @@ use self::matcher::Matcher;
 pub use self::matcher::Mismatch;
 use crate::Rejected;
 use crate::evaluator::{NO_SPAN, RootEvaluator};
-use crate::imports::{Imports, parse_generated};
+use crate::imports::{Imports, parse_generated, parse_generated_data};
 use crate::load::{Package, Reader};
 use crate::names::{qualified, suggestion};
 use crate::nodes;
@@ -279,7 +279,7 @@ impl TestFile {
     ) -> Result<RootEvaluator, Vec<Diagnostic>> {
         let mut package = self.package.clone();
         let results = generated
-            .map(|text| parse_generated(sources, "pravo.dev/results", text))
+            .map(|text| parse_generated_data(sources, "pravo.dev/results", text))
             .transpose()?;
         let results = results.as_ref().and_then(|results| results.files.first());
         Arc::make_mut(&mut package.files).extend(results.cloned());

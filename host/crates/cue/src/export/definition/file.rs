@@ -196,6 +196,7 @@ impl DefinitionWriter {
             span: build::nowhere(),
             declarations,
             experiments: Default::default(),
+            is_generated_data: false,
             comments: Comments::default(),
         };
         file.experiments.postfix_alias = files.iter().any(|file| file.experiments.postfix_alias);

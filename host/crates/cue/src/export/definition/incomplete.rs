@@ -38,6 +38,7 @@ pub(crate) fn shown<T: AsRef<str>>(texts: &[T], depth: usize) -> String {
         span: build::nowhere(),
         declarations,
         experiments: Default::default(),
+        is_generated_data: false,
         comments: Comments::default(),
     };
     let mut writer = DefinitionWriter {
