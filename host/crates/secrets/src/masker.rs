@@ -3,7 +3,7 @@
 //! A message may quote only part of a secret, such as the directory of a path, so a [`Masker`]
 //! removes fragments too. Data has to stay usable, so [`replace`] removes only whole secrets.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use memchr::memmem;
 
@@ -18,14 +18,22 @@ pub struct Masker {
     fragments: HashSet<[u8; FRAGMENT]>,
     /// The secrets that are shorter than a fragment.
     short: HashSet<Vec<u8>>,
+    /// The keys of sensitive maps. They are only masked whole, because a fragment of a key such as
+    /// `production-20270110` may be an ordinary word.
+    keys: HashSet<Vec<u8>>,
+    /// The lengths of the keys that start with each fragment.
+    key_lengths: HashMap<[u8; FRAGMENT], BTreeSet<usize>>,
 }
 
 impl Masker {
     /// Masks these secrets from now on, whether they are plain, escaped or encoded.
     pub fn learn(&mut self, secrets: &Secrets) {
-        let distinct: BTreeSet<_> = secrets.strings.iter().chain(&secrets.keys).collect();
+        let distinct: BTreeSet<_> = secrets.strings.iter().collect();
         for secret in distinct {
             self.learn_one(secret);
+        }
+        for form in secrets.keys.iter().flat_map(|key| all_forms(key)) {
+            self.add_key(form.into_bytes());
         }
     }
 
@@ -53,8 +61,31 @@ impl Masker {
             .extend(windows.filter_map(<[u8]>::first_chunk::<FRAGMENT>));
     }
 
-    /// The length of the longest secret or fragment that `rest` starts with.
+    fn add_key(&mut self, key: Vec<u8>) {
+        if let Some(start) = key.first_chunk::<FRAGMENT>() {
+            self.key_lengths
+                .entry(*start)
+                .or_default()
+                .insert(key.len());
+            self.keys.insert(key);
+        }
+    }
+
+    /// The length of the longest key that `rest` starts with.
+    fn key_length(&self, rest: &[u8]) -> Option<usize> {
+        let lengths = self.key_lengths.get(rest.first_chunk::<FRAGMENT>()?)?;
+        let is_key = |length: &usize| {
+            rest.get(..*length)
+                .is_some_and(|start| self.keys.contains(start))
+        };
+        lengths.iter().copied().rfind(is_key)
+    }
+
+    /// The length of the longest secret, key or fragment that `rest` starts with.
     fn match_length(&self, rest: &[u8]) -> Option<usize> {
+        if let Some(length) = self.key_length(rest) {
+            return Some(length);
+        }
         if rest
             .first_chunk::<FRAGMENT>()
             .is_some_and(|start| self.fragments.contains(start))
@@ -69,7 +100,7 @@ impl Masker {
 
     /// Replaces each run of secrets and fragments with [`SENSITIVE`].
     pub fn mask(&self, text: &str) -> String {
-        if self.fragments.is_empty() && self.short.is_empty() {
+        if self.fragments.is_empty() && self.short.is_empty() && self.keys.is_empty() {
             return text.to_owned();
         }
         let mut shown = String::new();
@@ -236,13 +267,24 @@ mod tests {
     }
 
     #[test]
-    fn a_key_is_masked_if_it_looks_like_a_token() {
+    fn a_key_is_masked_whole_unless_it_is_a_plain_name() {
         let tokens = [
             "tok_4f9a8b7c",
             "550e8400-e29b-41d4-a716-446655440000",
-            "xKqLmZpWvNbRtYsDfGhJc",
+            "xKqLmZpWvNbR",
+            "qzkvlxwmrtpbnhdg",
+            "Zq/tok+b64",
+            "20270110",
+            "connection-4f9a8b7c",
         ];
-        let names = ["password", "postgres16", "private_key_pem_pkcs8"];
+        let names = [
+            "password",
+            "postgres16",
+            "DATABASE_URL",
+            "apiVersion",
+            "app.kubernetes.io/name",
+            "private_key_pem_pkcs8",
+        ];
         let entries = tokens.iter().chain(&names).map(|key| (*key, true.into()));
         let mut secrets = Secrets::default();
         secrets.add(&pravo_model::Value::object(entries));
@@ -254,6 +296,7 @@ mod tests {
         for name in names {
             assert_eq!(secrets.redact(name), name);
         }
+        assert_eq!(secrets.redact("connection refused"), "connection refused");
     }
 
     #[test]

@@ -15,13 +15,13 @@ use crate::{FRAGMENT, MIN_LENGTH, subscription};
 #[derive(Clone, Default)]
 pub struct Secrets {
     pub(crate) strings: Vec<Arc<str>>,
-    /// The keys that look like tokens, as in a table from tokens to users. They are masked in text,
+    /// The keys that may be tokens, as in a table from tokens to users. They are masked in text,
     /// but an attribute that repeats a key does not count as a copy of a secret.
     pub(crate) keys: Vec<Arc<str>>,
 }
 
 impl Secrets {
-    /// Adds every string, number and token-like key in a value, and passes them to each
+    /// Adds the strings, numbers and secret keys in a value, and passes them to each
     /// [`Subscription`](crate::Subscription).
     pub fn add(&mut self, value: &Value) {
         match value {
@@ -30,7 +30,7 @@ impl Secrets {
             Value::List(elements) => elements.iter().for_each(|element| self.add(element)),
             Value::Map(entries) => {
                 for (key, entry) in entries.iter() {
-                    if looks_like_token(key) {
+                    if may_be_token(key) {
                         self.push_key(key.as_str().into());
                     }
                     self.add(entry);
@@ -93,17 +93,31 @@ impl Secrets {
     }
 }
 
-/// Whether a key of a sensitive map looks generated. Most keys are names such as `password` or
-/// `postgres16`, and masking those would make messages unreadable.
-fn looks_like_token(key: &str) -> bool {
-    const SHORTEST_TOKEN: usize = 12;
-    const LONGEST_WORD: usize = 20;
+/// Whether a key of a sensitive map may be a secret itself. Most keys are short or consist of plain
+/// words, such as `password` or `DATABASE_URL`, and masking those would make messages unreadable.
+fn may_be_token(key: &str) -> bool {
+    key.len() >= FRAGMENT && !key.split(['_', '-', '.', '/', ' ']).all(is_plain_word)
+}
 
-    let is_random = |word: &str| {
-        let has_digit = word.contains(|c: char| c.is_ascii_digit());
-        word.len() > LONGEST_WORD || word.len() >= FRAGMENT && has_digit
+/// Whether a word reads like a part of a name, such as `URL`, `postgres16` or `apiVersion`.
+fn is_plain_word(word: &str) -> bool {
+    const MOST_LETTERS: usize = 14;
+    const MOST_DIGITS: usize = 3;
+
+    let letters = word.trim_end_matches(|c: char| c.is_ascii_digit());
+    if word.len() - letters.len() > MOST_DIGITS {
+        return false;
+    }
+    if letters.chars().all(char::is_uppercase) {
+        return letters.len() <= MOST_LETTERS;
+    }
+
+    // In camel case, several small letters follow each capital. In a random token, they rarely do.
+    let is_syllable = |part: &str| {
+        (2..=MOST_LETTERS).contains(&part.len()) && part.chars().all(char::is_lowercase)
     };
-    key.len() >= SHORTEST_TOKEN && key.split(|c: char| !c.is_alphanumeric()).any(is_random)
+    let without_initial = letters.strip_prefix(char::is_uppercase).unwrap_or(letters);
+    without_initial.split(char::is_uppercase).all(is_syllable)
 }
 
 /// Whether a short string, such as a tag, equals `secret`, contains it, or is part of it.
