@@ -464,9 +464,9 @@ fn check_published_names(
         .any(|(name, _)| nodes::is_secret_key(&evaluator.session, node, name));
     if has_secret_name {
         let summary = format!("the name of an output in {PUBLISH} depends on a sensitive value");
-        let help = "choose the names yourself: $publish: login: secret, or $publish: {user: secret.user, password: secret.password}\n\
+        let help = "choose the names yourself: $publish: credentials: login, or $publish: {user: login.user, password: login.password}\n\
                     if a loop only tests a secret, unmark its condition: if fn.Nonsensitive(value != null)\n\
-                    if everybody may read the keys, unmark them: for key in fn.Nonsensitive(fn.Keys(secret)) {(key): secret[key]}";
+                    if everybody may read the keys, unmark them: for key in fn.Nonsensitive(fn.Keys(login)) {(key): login[key]}";
         return Err(error(summary)
             .with_detail("Plans and other roots show the names of outputs.")
             .with_help(help));

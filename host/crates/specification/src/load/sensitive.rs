@@ -2,6 +2,7 @@
 //! before anything is evaluated. The evaluator follows it through patterns and references.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use pravo_cue::syntax::ast::{Attribute, Field, File, Space};
 use pravo_diag::{SourceMap, Span};
@@ -18,11 +19,7 @@ const MARK: &str = "@mark(sensitive)";
 pub(super) fn mark(file: &mut File) -> BTreeSet<String> {
     let mut marked = BTreeMap::new();
     file.visit_fields(&mut |field, _| {
-        if let Some(attribute) = field
-            .attributes
-            .iter()
-            .find(|attribute| attribute.name() == "sensitive")
-        {
+        if let Some(attribute) = written_mark(field) {
             // Inner fields were visited first; this mark covers them.
             marked.split_off(&field.span.start);
             marked.insert(
@@ -54,6 +51,23 @@ pub(super) fn mark(file: &mut File) -> BTreeSet<String> {
         }
     });
     labels
+}
+
+/// The offsets from the start of each field with `@sensitive()` to the end of that attribute.
+pub(super) fn marked_ranges(file: &mut File) -> Vec<Range<u32>> {
+    let mut ranges = Vec::new();
+    file.visit_fields(&mut |field, _| {
+        if let Some(attribute) = written_mark(field) {
+            ranges.push(field.span.start..attribute.span.end);
+        }
+    });
+    ranges
+}
+
+/// The `@sensitive()` that is written on a field.
+fn written_mark(field: &Field) -> Option<&Attribute> {
+    let mut attributes = field.attributes.iter();
+    attributes.find(|attribute| attribute.name() == "sensitive")
 }
 
 /// Treats a field as if it had `@sensitive()`.

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use pravo_cue::program::Presence;
 use pravo_cue::session::{Answer, FieldClass, Marks, Shape, Want};
 use pravo_cue::{Kinds, LabelKind, Node, QuestionId};
-use pravo_diag::{Diagnostic, FileId};
+use pravo_diag::{Diagnostic, FileId, Span};
 
 use super::tags;
 use super::text::UNKNOWN;
@@ -100,6 +100,61 @@ impl Judge<'_> {
             .any(|span| span.file == self.plan_file)
     }
 
+    /// Whether a span is in the policy's own code.
+    fn is_in_policy(&self, span: Span) -> bool {
+        span.file != self.plan_file && self.evaluator.is_written(span)
+    }
+
+    /// The first place where the policy constrains a node.
+    fn rule_of(&self, node: Node) -> Option<Span> {
+        let mut spans = self.evaluator.session.spans(node).into_iter();
+        spans.find(|span| self.is_in_policy(*span))
+    }
+
+    /// The errors of a node as violations. Their messages are hidden if the node is derived from a
+    /// sensitive value.
+    fn failures(&self, node: Node) -> Vec<Diagnostic> {
+        let session = &self.evaluator.session;
+        let trace = session.trace(node);
+        let is_hidden = trace.marks.with(trace.guard_marks).sensitive;
+
+        let mut failures = self.evaluator.errors(node);
+        for failure in &mut failures {
+            failure.code = VIOLATION.to_owned();
+        }
+        if is_hidden {
+            let hide = |failure| self.without_message(failure, node);
+            failures = failures.into_iter().map(hide).collect();
+        }
+        failures
+    }
+
+    /// A violation at `node` without its message, which may contain a sensitive value.
+    fn without_message(&self, failure: Diagnostic, node: Node) -> Diagnostic {
+        let summary = format!(
+            "{} violates the policy; the message is hidden because it is derived from a \
+             (sensitive value)",
+            name(failure.path.clone())
+        );
+        let hidden = Diagnostic {
+            summary: summary.into(),
+            detail: Default::default(),
+            help: Default::default(),
+            ..failure
+        };
+
+        // Only the rule can tell the reader what is wrong, so there has to be a position in it.
+        if hidden
+            .labels
+            .iter()
+            .any(|label| self.is_in_policy(label.span))
+        {
+            return hidden;
+        }
+        let mut around = nodes::ancestors(&self.evaluator.session, node);
+        hidden.at_known(around.find_map(|above| self.rule_of(above)))
+    }
+
     fn part_of_plan(&self, name: &str) -> Option<Node> {
         let session = &self.evaluator.session;
         nodes::field(
@@ -150,7 +205,7 @@ impl Judge<'_> {
                 if session.parent(node) == Some(whole) && label == session.label(node) =>
             {
                 if self.is_planned(node) || session.is_given(node) && !self.is_planned(whole) {
-                    failures(&self.evaluator, node)
+                    self.failures(node)
                 } else {
                     self.not_in_plan(node)
                 }
@@ -161,7 +216,7 @@ impl Judge<'_> {
                 Vec::new()
             }
             Some(_) => {
-                let mut errors = failures(&self.evaluator, node);
+                let mut errors = self.failures(node);
                 for error in &mut errors {
                     if error.help.is_empty() {
                         error.help =
@@ -174,7 +229,7 @@ impl Judge<'_> {
             None if nodes::is_final_error(session, node)
                 || session.shape(node) == Shape::Bottom && !is_in_helper =>
             {
-                failures(&self.evaluator, node)
+                self.failures(node)
             }
             None if self.is_misspelt(node) => self.not_in_plan(node),
             None if session.is_given(node) => {
@@ -236,7 +291,7 @@ impl Judge<'_> {
     fn not_in_plan(&self, node: Node) -> Vec<Diagnostic> {
         let session = &self.evaluator.session;
         if session.absent_field(node).is_none() && nodes::is_final_error(session, node) {
-            return failures(&self.evaluator, node);
+            return self.failures(node);
         }
         let path = session.path(node);
         let name = self.label(node);
@@ -316,10 +371,7 @@ impl Judge<'_> {
             }
         };
         if is_constrained || of_alternatives.is_some() {
-            let rule = session
-                .spans(node)
-                .into_iter()
-                .find(|span| span.file != self.plan_file && self.evaluator.is_written(*span));
+            let rule = self.rule_of(node);
             add(
                 "",
                 rule.or_else(|| self.evaluator.span(node)),
@@ -362,33 +414,4 @@ fn evaluate_all(evaluator: &mut RootEvaluator) -> Result<(), Vec<Diagnostic>> {
             .collect();
     }
     evaluator.check()
-}
-
-/// The errors of a node as violations. Their messages are hidden if the node is derived from a
-/// sensitive value.
-fn failures(evaluator: &RootEvaluator, node: Node) -> Vec<Diagnostic> {
-    let trace = evaluator.session.trace(node);
-    let hidden = trace.marks.with(trace.guard_marks).sensitive;
-    let violation = |failure: Diagnostic| {
-        let failure = Diagnostic {
-            code: VIOLATION.to_owned(),
-            ..failure
-        };
-        if !hidden {
-            return failure;
-        }
-        // The message may contain the value.
-        let summary = format!(
-            "{} violates the policy; the message is hidden because it is derived from a \
-             (sensitive value)",
-            name(failure.path.clone())
-        );
-        Diagnostic {
-            summary: summary.into(),
-            detail: Default::default(),
-            help: Default::default(),
-            ..failure
-        }
-    };
-    evaluator.errors(node).into_iter().map(violation).collect()
 }
