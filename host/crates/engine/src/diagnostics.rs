@@ -5,6 +5,7 @@ use pravo_model::front_end::Locator;
 use pravo_model::provider::{
     Called, FailureKind, ProviderDiagnostic, ProviderFailure, message_from_provider,
 };
+use pravo_model::schema::Block;
 use pravo_model::{Address, Path, Value};
 use pravo_secrets::Secrets;
 
@@ -166,11 +167,9 @@ impl DiagnosticReporter {
         }
     }
 
-    /// Keeps parts of a value out of all messages.
-    pub(crate) fn hide(&mut self, value: &Value, sensitive: &[Path]) {
-        for secret in sensitive.iter().filter_map(|path| value.get(path)) {
-            self.secrets.add(secret);
-        }
+    /// Keeps parts of a value out of all messages, except for the names that `schemas` declare.
+    pub(crate) fn hide(&mut self, value: &Value, sensitive: &[Path], schemas: &[&Block]) {
+        self.secrets.add_parts(value, sensitive, schemas);
         self.sensitive.extend_from_slice(sensitive);
     }
 

@@ -11,6 +11,7 @@
 //! | How may a secret be escaped or encoded? | `spellings` |
 //! | Where does a text spell one? | `occurrences` |
 //! | Which strings does a sensitive value hold? | `secrets` |
+//! | Which of its keys are secret? | `keys` |
 //! | How are they removed from text? | [`masker`] |
 //! | Has a provider copied one into another attribute? | `copies` |
 //! | Is an attribute the hash of one? | `checksums` |
@@ -22,6 +23,7 @@
 mod checksums;
 pub mod classifier;
 mod copies;
+mod keys;
 pub mod masker;
 mod occurrences;
 mod parts;

@@ -3,40 +3,49 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use pravo_model::Value;
+use pravo_model::schema::Block;
+use pravo_model::{Path, Value};
 
 use crate::checksums::Checksum;
 use crate::classifier::Secrecy;
 use crate::masker::Masker;
 use crate::parts::parts;
-use crate::{FRAGMENT, MIN_LENGTH, subscription};
+use crate::{FRAGMENT, MIN_LENGTH, keys, subscription};
 
 /// The strings in sensitive values.
 #[derive(Clone, Default)]
 pub struct Secrets {
     pub(crate) strings: Vec<Arc<str>>,
-    /// The keys that may be tokens, as in a table from tokens to users. They are masked in text,
-    /// but an attribute that repeats a key does not count as a copy of a secret.
+    /// The keys of sensitive maps. They are masked in text, but an attribute that repeats a key
+    /// does not count as a copy of a secret.
     pub(crate) keys: Vec<Arc<str>>,
 }
 
 impl Secrets {
-    /// Adds the strings, numbers and secret keys in a value, and passes them to each
-    /// [`Subscription`](crate::Subscription).
+    /// Adds the strings, numbers and keys in a value. The strings and numbers are passed to each
+    /// [`Subscription`](crate::Subscription). The keys are not, because without a schema they
+    /// cannot be told from the names of attributes.
     pub fn add(&mut self, value: &Value) {
-        match value {
-            Value::String(text) => self.push(text.as_str().into()),
-            Value::Number(number) => self.push(number.to_string().into()),
-            Value::List(elements) => elements.iter().for_each(|element| self.add(element)),
-            Value::Map(entries) => {
-                for (key, entry) in entries.iter() {
-                    if may_be_token(key) {
-                        self.push_key(key.as_str().into());
-                    }
-                    self.add(entry);
-                }
-            }
-            Value::Null | Value::Unknown | Value::Bool(_) => {}
+        self.add_strings(value);
+        self.keys
+            .extend(keys::all_keys(&[value]).into_iter().map(Arc::from));
+    }
+
+    /// Adds the parts of `object` at the `sensitive` paths, and passes them to each
+    /// [`Subscription`](crate::Subscription). Their keys count as secrets too, unless one of the
+    /// `schemas` declares that name, or a visible attribute of `object` shows it.
+    pub fn add_parts(&mut self, object: &Value, sensitive: &[Path], schemas: &[&Block]) {
+        let parts: Vec<&Value> = sensitive
+            .iter()
+            .filter_map(|path| object.get(path))
+            .collect();
+        for part in &parts {
+            self.add_strings(part);
+        }
+        for key in keys::secret_keys(object, &parts, schemas) {
+            let key = Arc::from(key);
+            subscription::publish_key(&key);
+            self.keys.push(key);
         }
     }
 
@@ -82,42 +91,25 @@ impl Secrets {
         texts.into_iter().map(str::to_owned).collect()
     }
 
+    /// The keys of the sensitive maps.
+    pub fn keys(&self) -> impl Iterator<Item = &str> {
+        self.keys.iter().map(|key| &**key)
+    }
+
+    fn add_strings(&mut self, value: &Value) {
+        match value {
+            Value::String(text) => self.push(text.as_str().into()),
+            Value::Number(number) => self.push(number.to_string().into()),
+            Value::List(elements) => elements.iter().for_each(|one| self.add_strings(one)),
+            Value::Map(entries) => entries.values().for_each(|one| self.add_strings(one)),
+            Value::Null | Value::Unknown | Value::Bool(_) => {}
+        }
+    }
+
     fn push(&mut self, secret: Arc<str>) {
         subscription::publish(&secret);
         self.strings.push(secret);
     }
-
-    fn push_key(&mut self, key: Arc<str>) {
-        subscription::publish_key(&key);
-        self.keys.push(key);
-    }
-}
-
-/// Whether a key of a sensitive map may be a secret itself. Most keys are short or consist of plain
-/// words, such as `password` or `DATABASE_URL`, and masking those would make messages unreadable.
-fn may_be_token(key: &str) -> bool {
-    key.len() >= FRAGMENT && !key.split(['_', '-', '.', '/', ' ']).all(is_plain_word)
-}
-
-/// Whether a word reads like a part of a name, such as `URL`, `postgres16` or `apiVersion`.
-fn is_plain_word(word: &str) -> bool {
-    const MOST_LETTERS: usize = 14;
-    const MOST_DIGITS: usize = 3;
-
-    let letters = word.trim_end_matches(|c: char| c.is_ascii_digit());
-    if word.len() - letters.len() > MOST_DIGITS {
-        return false;
-    }
-    if letters.chars().all(char::is_uppercase) {
-        return letters.len() <= MOST_LETTERS;
-    }
-
-    // In camel case, several small letters follow each capital. In a random token, they rarely do.
-    let is_syllable = |part: &str| {
-        (2..=MOST_LETTERS).contains(&part.len()) && part.chars().all(char::is_lowercase)
-    };
-    let without_initial = letters.strip_prefix(char::is_uppercase).unwrap_or(letters);
-    without_initial.split(char::is_uppercase).all(is_syllable)
 }
 
 /// Whether a short string, such as a tag, equals `secret`, contains it, or is part of it.

@@ -91,10 +91,10 @@ fn an_apply_in_a_stage_without_approvals_says_how_to_get_them() {
 }
 
 #[test]
-fn the_activity_log_masks_a_token_that_is_a_key_of_a_sensitive_map() {
+fn the_activity_log_masks_the_keys_of_a_sensitive_map() {
     let resources = r#"tenants: $consul.#Resource.consul_key_prefix & {
         path_prefix: "tenants/"
-        subkeys: {tok_4f9a8b7c6d: "acme", fallback: "nobody"} @sensitive()
+        subkeys: {tok_4f9a8b7c6d: "acme", fallback: "nobody", zebra: "none"} @sensitive()
     }"#;
     let Some(mut project) = Project::new(Mode::Seccomp, "", resources) else {
         return;
@@ -104,8 +104,10 @@ fn the_activity_log_masks_a_token_that_is_a_key_of_a_sensitive_map() {
     project.root.pravo(APPLY).exits(0);
 
     let activity = project.root.pravo("activity").exits(0);
-    let activity = activity.prints(&["/kv/tenants/(sensitive value)", "/kv/tenants/fallback"]);
-    assert!(!activity.stdout.contains("4f9a8b7c"), "{}", activity.stdout);
+    let activity = activity.prints(&["/kv/tenants/(sensitive value)"]).stdout;
+    for key in ["4f9a8b7c", "fallback", "zebra"] {
+        assert!(!activity.contains(key), "{activity}");
+    }
 }
 
 #[test]

@@ -103,7 +103,7 @@ impl PendingAnswers {
 
     /// Keeps an argument out of the messages of functions.
     pub(crate) fn hide(&mut self, argument: &Value) {
-        self.secrets.add(argument);
+        self.secrets.add_parts(argument, &[Path::root()], &[]);
     }
 
     pub(crate) fn is_empty(&self) -> bool {

@@ -67,10 +67,8 @@ impl ProviderInstance {
         let secrets = self.secrets.get_or_init(|| {
             stored::recognisable_secrets(pool.providers(), &binding.package, config, sensitive)
         });
-        subject.reporter.hide(config, secrets);
-        subject
-            .reporter
-            .hide(&self.instance.config, &self.instance.ephemeral);
+        subject.hide(config, secrets);
+        subject.hide(config, &self.instance.ephemeral);
     }
 
     pub(crate) fn connection(&self, pool: &ProviderPool) -> &Connection {

@@ -358,6 +358,7 @@ impl ProviderPool {
                         sensitive_paths((&schema.provider).into(), config),
                     ]
                     .concat(),
+                    &[&schema.provider],
                 );
             }
             Arc::new(ProviderSlot {

@@ -57,6 +57,24 @@ fn current_name(schema: &ProviderSchema, kind: Kind, former: &str) -> Option<Arc
     name.map(Arc::from)
 }
 
+/// The schema of a subject's type.
+fn type_schema<'s>(
+    schema: &'s ProviderSchema,
+    kind: Kind,
+    type_name: &str,
+    is_action: bool,
+) -> &'s ResourceSchema {
+    static NONE: std::sync::LazyLock<ResourceSchema> =
+        std::sync::LazyLock::new(ResourceSchema::default);
+    // A subject's constructor has checked that the type exists, so the default is never used.
+    let found = if is_action {
+        schema.actions.get(type_name)
+    } else {
+        schema.get(kind, type_name)
+    };
+    found.unwrap_or(&NONE)
+}
+
 impl Subject {
     /// Looks up the type.
     ///
@@ -202,23 +220,23 @@ impl Subject {
 
     /// Keeps the marked parts of a value, and those that the schema marks, out of all messages.
     pub(crate) fn hiding_value(mut self, value: &Value, marks: &[Path]) -> Self {
-        self.reporter
-            .hide(value, &marks::union([marks, &self.sensitive(value)]));
+        self.hide(value, &marks::union([marks, &self.sensitive(value)]));
         self
+    }
+
+    /// Keeps the parts of a value at these paths out of all messages.
+    pub(crate) fn hide(&mut self, value: &Value, sensitive: &[Path]) {
+        let own = type_schema(&self.schema, self.kind, &self.type_name, self.is_action);
+        self.reporter
+            .hide(value, sensitive, &[&own.block, &self.schema.provider]);
     }
 
     /// Makes the secrets of an upgraded object known to logs and recordings. Its record may have
     /// them under names that the schema no longer has.
     pub(crate) fn announce_secrets(&self, value: &Value) {
         if self.has_secrets() {
-            let mut secrets = Secrets::default();
-            for secret in self
-                .sensitive(value)
-                .iter()
-                .filter_map(|path| value.get(path))
-            {
-                secrets.add(secret);
-            }
+            let schemas = [&self.schema().block, &self.schema.provider];
+            Secrets::default().add_parts(value, &self.sensitive(value), &schemas);
         }
     }
 
@@ -288,15 +306,7 @@ impl Subject {
 
     /// The schema of the type.
     pub(crate) fn schema(&self) -> &ResourceSchema {
-        static NONE: std::sync::LazyLock<ResourceSchema> =
-            std::sync::LazyLock::new(ResourceSchema::default);
-        // The constructor has checked that the type exists, so the default is never used.
-        let schema = if self.is_action {
-            self.schema.actions.get(&*self.type_name)
-        } else {
-            self.schema.get(self.kind, &self.type_name)
-        };
-        schema.unwrap_or(&NONE)
+        type_schema(&self.schema, self.kind, &self.type_name, self.is_action)
     }
 
     /// The optional behaviour that the type asks for.

@@ -1,6 +1,7 @@
 //! The diagnostics of a call, and their paths in the protocol's form.
 
 use pravo_model::provider::{Called, ProviderDiagnostic, ProviderFailure};
+use pravo_model::schema::Block;
 use pravo_model::text::escape_runner_commands;
 use pravo_model::{Path, PathStep, Type, Value};
 use pravo_secrets::Secrets;
@@ -29,9 +30,9 @@ pub(super) struct CallReport {
 
 impl CallReport {
     /// Keeps parts of a value out of this call's diagnostics, and out of all refusals and the log.
-    pub(super) fn hide(&mut self, value: &Value, paths: &[Path]) {
+    pub(super) fn hide(&mut self, value: &Value, paths: &[Path], schema: &Block) {
+        self.secrets.add_parts(value, paths, &[schema]);
         for secret in paths.iter().filter_map(|path| value.get(path)) {
-            self.secrets.add(secret);
             self.accepted_strings.accept(secret);
         }
     }

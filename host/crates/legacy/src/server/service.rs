@@ -8,7 +8,7 @@ use pravo_model::contract::proposed::placeholder;
 use pravo_model::contract::shape::write_only_set;
 use pravo_model::provider::{Provider, ProviderDiagnostic, ProviderFailure, Subject};
 use pravo_model::schema::{Kind, ProviderSchema, ResourceSchema, with_blocks};
-use pravo_model::{Name, Type, Value};
+use pravo_model::{Name, Path, Type, Value};
 use pravo_secrets::schema_paths::sensitive_paths;
 use pravo_secrets::{FRAGMENT, Secrets};
 use tokio::sync::{Notify, OnceCell, RwLock};
@@ -224,7 +224,7 @@ impl PluginService {
                 .and_then(Value::as_str)
                 .is_none_or(|text| text.len() >= FRAGMENT)
         });
-        report.hide(&config, &secrets);
+        report.hide(&config, &secrets, block);
         Ok(with_blocks(&config, block))
     }
 
@@ -357,7 +357,9 @@ impl PluginService {
                 });
             };
             let opened = report.value(provider.open(name, &config).await)?;
-            report.secrets.add(&opened.value);
+            report
+                .secrets
+                .add_parts(&opened.value, &[Path::root()], &[&served.schema.block]);
             Ok(OpenResponse {
                 result: Some(values.encode(&opened.value, &mut report)?),
                 private: opened.private,

@@ -52,7 +52,7 @@ impl<'a> ValueCodec<'a> {
 
     fn hide_secrets(&self, value: &Value, report: &mut CallReport) {
         if let Some(block) = self.block {
-            report.hide(value, &sensitive_paths(block.into(), value));
+            report.hide(value, &sensitive_paths(block.into(), value), block);
         }
     }
 

@@ -173,7 +173,7 @@ impl AlteredObject {
     /// Keeps the secrets of the altering steps out of the messages about `subject`.
     pub(super) fn hide_secrets(&self, subject: &mut Subject) {
         for secrets in &*self.secrets.lock().unwrap_or_else(PoisonError::into_inner) {
-            subject.reporter.hide(&secrets.config, &secrets.paths);
+            subject.hide(&secrets.config, &secrets.paths);
         }
     }
 }

@@ -13,7 +13,7 @@ use pravo_secrets::masker::replace;
 use pravo_secrets::{LONGEST_ENCODED, encodings};
 
 use super::format::Exchange;
-use super::known_secrets::{KnownSecrets, places_of};
+use super::known_secrets::{FindPlaces, KnownSecrets, places_of, places_of_key};
 use super::stand_ins::{hash_of, stand_in_for_spelling};
 use super::surrogates::{SurrogateSeeds, surrogate};
 
@@ -34,6 +34,7 @@ struct SecretForms {
     text: String,
     /// The text in hexadecimal, and the parts of its Base64 that do not depend on adjacent bytes.
     encodings: Vec<String>,
+    find_places: FindPlaces,
 }
 
 impl SecretForms {
@@ -43,7 +44,18 @@ impl SecretForms {
         } else {
             Vec::new()
         };
-        Self { text, encodings }
+        Self {
+            text,
+            encodings,
+            find_places: places_of,
+        }
+    }
+
+    fn of_key(key: &str) -> Self {
+        Self {
+            find_places: places_of_key,
+            ..Self::new(key.to_owned())
+        }
     }
 
     fn is_encoded_in(&self, text: &str) -> bool {
@@ -73,7 +85,8 @@ impl Masking {
         let supplied = secrets.supplied.iter();
         let supplied = supplied.map(|secret| SecretForms::new(masking.with_surrogates(secret)));
         let issued = masking.issued.iter().map(|issued| issued.forms.clone());
-        let mut remaining: Vec<_> = supplied.chain(issued).collect();
+        let keys = secrets.sent_keys.iter().map(|key| SecretForms::of_key(key));
+        let mut remaining: Vec<_> = supplied.chain(issued).chain(keys).collect();
         remaining.sort_by_key(|forms| Reverse(forms.text.len()));
         Self {
             remaining,
@@ -162,7 +175,8 @@ impl Masking {
                 .iter()
                 .flat_map(|form| text.match_indices(form))
                 .map(|(start, form)| start..start + form.len());
-            for place in places_of(&secret.text, text).into_iter().chain(encoded) {
+            let spelled = (secret.find_places)(&secret.text, text);
+            for place in spelled.into_iter().chain(encoded) {
                 let spelling = text.get(place.clone()).unwrap_or_default();
                 replacements.add(place, stand_in_for_spelling(&secret.text, spelling));
             }

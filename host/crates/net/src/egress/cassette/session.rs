@@ -142,8 +142,12 @@ impl RecordingSession {
     /// Calls `work` with the stand-ins of all secrets that are known by now.
     pub(super) fn with_stand_ins<T>(&self, work: impl FnOnce(&mut StandIns) -> T) -> T {
         let mut state = lock(&self.0);
-        for secret in state.subscription.take().texts() {
+        let learned = state.subscription.take();
+        for secret in learned.texts() {
             state.stand_ins.add_secret(&secret);
+        }
+        for key in learned.keys() {
+            state.stand_ins.add_secret(key);
         }
         work(&mut state.stand_ins)
     }
@@ -159,8 +163,12 @@ impl SessionState {
 
     fn learn_secrets(&mut self) {
         let now = self.now();
-        for secret in self.subscription.take().texts() {
+        let learned = self.subscription.take();
+        for secret in learned.texts() {
             self.secrets.add(secret, now);
+        }
+        for key in learned.keys() {
+            self.secrets.add_key(key);
         }
         for secret in self.subscription.take_declared().texts() {
             self.secrets.add_declared(secret, now);

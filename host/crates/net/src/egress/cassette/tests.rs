@@ -51,6 +51,28 @@ fn files(directory: &tempfile::TempDir) -> [PathBuf; 2] {
 }
 
 #[test]
+fn a_key_of_a_sensitive_map_is_masked_if_the_provider_has_sent_it() {
+    let directory = tempfile::tempdir().unwrap();
+    let [file, _] = files(&directory);
+    let keys = ["yak7", "tenant-okapi", "issued_by_service"];
+    let table = pravo_model::Value::object(keys.map(|key| (key, true.into())));
+    let put = || request("PUT", "/tables/tenant-okapi", r#"{"yak7": 1}"#);
+    let body = r#"{"yak7": "first", "issued_by_service": "second"}"#;
+
+    let session = RecordingSession::of_test();
+    record(&session.record(&file), put(), &[], body);
+    Secrets::default().add_parts(&table, &[pravo_model::Path::root()], &[]);
+    session.save().unwrap();
+    let text = text_of(&file);
+    assert!(!text.contains("yak7") && !text.contains("okapi"), "{text}");
+
+    let replay = RecordingSession::of_test().play(Recording::read(&file).unwrap());
+    let response = play(&replay, &put());
+    assert_eq!(member(&response, "yak7"), "first");
+    assert_eq!(member(&response, "issued_by_service"), "second");
+}
+
+#[test]
 fn an_issued_secret_is_masked_in_every_spelling_and_in_later_steps() {
     let directory = tempfile::tempdir().unwrap();
     let [first, second] = files(&directory);
