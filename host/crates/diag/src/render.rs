@@ -110,13 +110,12 @@ fn shorten_around<'l>(line: &'l str, before: &'l str) -> (Cow<'l, str>, Cow<'l, 
 }
 
 /// Appends the location of a label, its source line, and carets below the span. Appends nothing if
-/// `sources` does not have the file.
+/// `sources` does not have the file, and no source line if that may hold a secret.
 fn render_label(out: &mut String, label: &Label, sources: &SourceMap, style: Style, color: Color) {
     let Some((source, position)) = sources.locate(label.span) else {
         return;
     };
 
-    let line = &*sources.masked(source.line(position.line));
     let number = position.line.to_string();
     let gutter = " ".repeat(number.len());
     let arrow = style.strong(Color::Cyan, "-->");
@@ -129,6 +128,14 @@ fn render_label(out: &mut String, label: &Label, sources: &SourceMap, style: Sty
     );
 
     let bar = style.strong(Color::Cyan, "|");
+    if !sources.may_quote(label.span.file) {
+        if !label.message.is_empty() {
+            let _ = writeln!(out, "{gutter} {bar} {}", escape_controls(&label.message));
+        }
+        return;
+    }
+
+    let line = &*sources.masked(source.line(position.line));
     let before = line.get(..position.column as usize - 1).unwrap_or(line);
     let length = (label.span.end.saturating_sub(label.span.start) as usize)
         .min(line.len().saturating_sub(before.len()));

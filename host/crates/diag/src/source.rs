@@ -1,5 +1,6 @@
 //! Source files, and byte ranges in them.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -115,6 +116,10 @@ pub struct SourceMap {
     sources: Vec<Arc<Source>>,
     secrets: Vec<Arc<str>>,
     has_unknown_secret: bool,
+    /// The sources that hold data instead of code.
+    data: BTreeSet<FileId>,
+    /// Whether the code declares any field as sensitive.
+    has_sensitive_field: bool,
 }
 
 impl SourceMap {
@@ -171,6 +176,24 @@ impl SourceMap {
     /// The strings that were passed to [`SourceMap::conceal`].
     pub fn secrets(&self) -> impl Iterator<Item = &str> {
         self.secrets.iter().map(|secret| &**secret)
+    }
+
+    /// Records that a source is data instead of code, such as an embedded file or the value of a variable.
+    pub fn note_data(&mut self, file: FileId) {
+        self.data.insert(file);
+    }
+
+    /// Records that the code declares a field as sensitive.
+    pub fn note_sensitive_field(&mut self) {
+        self.has_sensitive_field = true;
+    }
+
+    /// Whether diagnostics may quote the lines of a source.
+    ///
+    /// Definitions, patterns and references can make any part of the data sensitive. Only a
+    /// complete evaluation could tell which parts, and an error may end the evaluation early.
+    pub fn may_quote(&self, file: FileId) -> bool {
+        !(self.has_sensitive_field && self.data.contains(&file))
     }
 
     /// Replaces each byte of a secret in `line` with an asterisk, so that columns do not shift. A

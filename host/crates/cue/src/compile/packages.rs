@@ -119,6 +119,12 @@ pub fn build_main(main: &Main<'_>, loader: &mut dyn Loader, sources: &mut Source
     let asked = (!main.expressions.is_empty()).then(|| compiler.expressions(main).0);
     compiler.code.pattern_labels.sort_unstable();
     compiler.code.pattern_labels.dedup();
+
+    let files = compiler.sources.iter().map(|(file, _)| file);
+    compiler.code.unquoted_sources = files
+        .filter(|file| !compiler.sources.may_quote(*file))
+        .collect();
+
     Program {
         code: compiler.code,
         packages: compiler.packages,

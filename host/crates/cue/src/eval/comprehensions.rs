@@ -247,6 +247,7 @@ impl Evaluator {
 
             self.step(node, source)?;
             let iteration = self.graph.alias_frame(frame, arc, label);
+            self.tracer.note_iteration(&self.graph, over, iteration);
             if let Some(cause) = unknown_order {
                 self.unknown_orders.iterations.insert(iteration, cause);
             }
@@ -540,7 +541,7 @@ impl Evaluator {
 
         let info = self.tracer.guarded(&mut self.graph, info);
         let arc = self.arc(node, arc_label, presence, |eval, arc| {
-            eval.tracer.mark_label(&mut eval.graph, arc);
+            eval.tracer.mark_label(&mut eval.graph, arc, env);
             eval.add_slot(arc, *slot, env, info, node, presence == Presence::Member)
         })?;
         self.record(arc, Seen::Body(slot.value));

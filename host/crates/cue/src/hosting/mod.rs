@@ -11,6 +11,7 @@ pub(crate) mod attributes;
 mod changes;
 mod given;
 pub(crate) mod owners;
+mod public_labels;
 mod questions;
 mod sensitive;
 mod tracer;

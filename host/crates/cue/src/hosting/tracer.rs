@@ -4,9 +4,12 @@ use pravo_diag::Span;
 
 use super::given::GivenData;
 use super::owners;
+use super::public_labels::PublicLabels;
 use super::sensitive::SensitiveValues;
 use super::traces::{Marks, Trace, Traces};
-use crate::graph::{Conjunct, ConjunctInfo, Flags, Graph, InfoId, NO_NODE, Phase, Task, TraceId};
+use crate::graph::{
+    Conjunct, ConjunctInfo, Flags, FrameId, Graph, InfoId, NO_NODE, Phase, Task, TraceId,
+};
 use crate::program::{ComprehensionId, ExprId, Program};
 use crate::{Map, Node};
 
@@ -14,6 +17,7 @@ use crate::{Map, Node};
 pub(crate) struct Tracer {
     pub traces: Traces,
     pub given: GivenData,
+    pub public_labels: PublicLabels,
     sensitive: SensitiveValues,
     /// The marks of data that was computed from a marked value, and of its fields and elements.
     marked_data: Map<ExprId, Marks>,
@@ -31,6 +35,7 @@ impl Tracer {
         Self {
             traces: Traces::default(),
             given: GivenData::default(),
+            public_labels: PublicLabels::default(),
             sensitive,
             marked_data: Map::default(),
             active,
@@ -41,6 +46,11 @@ impl Tracer {
     /// Whether there is a hosted node or a marked field. Plain CUE traces nothing.
     pub(crate) fn is_active(&self) -> bool {
         self.active
+    }
+
+    /// Whether the program declares any field as sensitive.
+    pub(crate) fn has_sensitive_fields(&self) -> bool {
+        !self.sensitive.is_empty()
     }
 
     pub(crate) fn activate(&mut self) {
@@ -325,8 +335,22 @@ impl Tracer {
         self.is_active() && self.is_secret_trace(self.reads)
     }
 
-    /// Marks a field whose label was computed from a sensitive value.
-    pub(crate) fn mark_label(&mut self, graph: &mut Graph, arc: Node) {
+    /// Notes an iteration of a loop over the struct or list `source`.
+    pub(crate) fn note_iteration(&mut self, graph: &Graph, source: Node, iteration: FrameId) {
+        if self.is_active()
+            && !self.must_not_be_quoted(self.reads)
+            && !self.must_not_be_quoted(graph.node(source).trace)
+        {
+            self.public_labels.add_iteration(iteration);
+        }
+    }
+
+    /// Marks a field whose label was computed from a sensitive value, or notes that the label is
+    /// public. `env` is the scope of the label's expression.
+    pub(crate) fn mark_label(&mut self, graph: &mut Graph, arc: Node, env: FrameId) {
+        if self.is_active() && !self.must_not_be_quoted(self.reads) {
+            self.public_labels.add_field(graph, arc, env);
+        }
         if self.reads_secret() {
             let guard_marks = Marks {
                 sensitive: true,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use pravo_diag::{Diagnostic, Span};
+use pravo_diag::{Diagnostic, FileId, Span};
 
 use super::expr::{DEFAULT, Expr, ExprId, NOWHERE, Operands};
 use super::literals::{Element, LoweredComprehension, LoweredLet, StructLiteral};
@@ -57,6 +57,8 @@ pub struct Code {
     pub carried: Vec<ExprId>,
     /// The values of patterns and of `...` in lists, and their operands.
     pub general: Set<ExprId>,
+    /// The sources whose lines diagnostics do not quote, so that an error may point at a secret there.
+    pub unquoted_sources: Set<FileId>,
     /// Interned strings.
     pub interner: Interner,
 }

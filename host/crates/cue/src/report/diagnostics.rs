@@ -69,10 +69,16 @@ impl ErrorReporter<'_> {
             }
             _ => None,
         };
-        let text = closest.map_or_else(
-            || self.bottom_text(bottom),
-            |closest| self.failed_branches(data, closest),
-        );
+        let without_value = if is_custom {
+            None
+        } else {
+            self.misplaced_scalar_text(data)
+        };
+        let may_quote_value = without_value.is_none();
+        let text = without_value.unwrap_or_else(|| match closest {
+            Some(closest) => self.failed_branches(data, closest),
+            None => self.bottom_text(bottom),
+        });
         let summary = if path.is_empty() {
             text
         } else {
@@ -91,7 +97,9 @@ impl ErrorReporter<'_> {
             spans.retain(|span| *span != first);
         }
         spans.extend(data.spans.iter().copied());
-        out.detail = self.other_branches(data, closest).trim_end().into();
+        if may_quote_value {
+            out.detail = self.other_branches(data, closest).trim_end().into();
+        }
         let mut seen = Vec::new();
         for span in spans {
             if span.file != NOWHERE.file && !seen.contains(&span) {
@@ -109,7 +117,7 @@ impl ErrorReporter<'_> {
         if let Reason::ConflictingDefaults(_, defaults) = &data.reason {
             out = with_conflicting_defaults(out, defaults);
         }
-        if let Some(help) = self.advice(data) {
+        if may_quote_value && let Some(help) = self.advice(data) {
             out = out.with_help(help);
         }
         out

@@ -3,11 +3,12 @@
 use pravo_diag::Span;
 
 use super::reporter::ErrorReporter;
-use crate::Node;
 use crate::graph::{Flags, NO_NODE, paths, quote, spans};
 use crate::hosting::Marks;
 use crate::intern::Label;
 use crate::program::Declared;
+use crate::rules::references;
+use crate::{Node, Set};
 
 /// Replaces a secret key in a path.
 pub const SENSITIVE_KEY: &str = "(sensitive key)";
@@ -37,7 +38,8 @@ impl ErrorReporter<'_> {
     }
 
     /// Whether a label in the struct `parent` may come from a secret: the struct is marked, or the
-    /// field was computed from a marked value. A label that the code spells out is no secret.
+    /// field was computed from a marked value. A label that the code spells out, or computes from
+    /// public values, is no secret.
     pub(crate) fn is_secret_key(&self, parent: Node, label: Label) -> bool {
         if !self.tracer.is_active() || !label.is_regular() {
             return false;
@@ -49,7 +51,39 @@ impl ErrorReporter<'_> {
         let is_marked = trace_of(parent).marks != Marks::default();
         let is_computed =
             is_guarded(parent) && self.graph.find_arc(parent, label).is_some_and(is_guarded);
-        (is_marked || is_computed) && !self.is_spelled_out(parent, label)
+        (is_marked || is_computed)
+            && !self.is_spelled_out(parent, label)
+            && !self.is_computed_from_public_values(parent, label)
+    }
+
+    /// Whether a label in the struct `parent` was computed from values without marks. `@sensitive()`
+    /// on the whole struct hides such a label all the same.
+    fn is_computed_from_public_values(&self, parent: Node, label: Label) -> bool {
+        let field = self.graph.find_arc(parent, label);
+        field.is_some_and(|field| self.tracer.public_labels.contains(field))
+            && !self.may_come_from_marked_declaration(parent)
+    }
+
+    /// Whether a mark is declared on a node, on a field around it, or on a field that one of those
+    /// has been copied from.
+    pub(crate) fn may_come_from_marked_declaration(&self, node: Node) -> bool {
+        let mut visited = Set::default();
+        let mut unvisited = vec![node];
+        while let Some(node) = unvisited.pop() {
+            if node == NO_NODE || !visited.insert(node) {
+                continue;
+            }
+            if self.tracer.declared_marks(self.graph, node) != Marks::default() {
+                return true;
+            }
+
+            let Some(origins) = references::all_origins(self.graph, node) else {
+                return true;
+            };
+            unvisited.extend(origins.iter().map(|origin| origin.target));
+            unvisited.extend([self.graph.deref(node), self.graph.node(node).parent]);
+        }
+        false
     }
 
     /// Whether the label of a field is a secret key. A hosted struct's label is part of an address,

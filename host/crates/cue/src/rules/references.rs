@@ -60,12 +60,16 @@ pub(crate) fn note_origin(graph: &mut Graph, node: Node, target: Node, conjunct:
     graph.timeline.note_reference(node, followed, position);
 }
 
+/// The references that a node has followed, or `None` if there were too many to record.
+pub(crate) fn all_origins(graph: &Graph, node: Node) -> Option<&[FollowedReference]> {
+    let origins = graph.state(node).map_or(&[][..], |state| &state.origins);
+    (origins.len() < MAXIMUM_ORIGINS).then_some(origins)
+}
+
 /// Whether a node has followed a reference to a target, or too many to tell.
 pub(super) fn may_have_followed(graph: &Graph, node: Node, target: Node) -> bool {
-    graph.state(node).is_some_and(|state| {
-        state.origins.len() >= MAXIMUM_ORIGINS
-            || state.origins.iter().any(|origin| origin.target == target)
-    })
+    all_origins(graph, node)
+        .is_none_or(|origins| origins.iter().any(|origin| origin.target == target))
 }
 
 /// Whether a node is sealed and consists only of a reference to the field `target`, directly or

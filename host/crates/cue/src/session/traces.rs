@@ -3,8 +3,9 @@
 use pravo_diag::Span;
 
 use super::control::Session;
-use crate::graph::{FollowedReference, TraceId, spans};
+use crate::graph::{Conjunct, FollowedReference, NO_NODE, ReferenceId, TraceId, spans};
 use crate::hosting::{NodeSet, QuestionSet, Trace};
+use crate::intern::Label;
 use crate::rules::{references, undecided};
 use crate::{Node, QuestionId};
 
@@ -85,6 +86,26 @@ impl Session {
         let graph = &self.eval.graph;
         let declared = self.eval.tracer.declared_marks(graph, graph.deref(node));
         self.trace(node).marks.with(declared).sensitive
+    }
+
+    /// Whether the field `name` is free of the marks of the struct `parent`, although it may have
+    /// marks of its own. A loop that tests a secret marks the struct, but has no part in a field
+    /// that the code declares next to that loop.
+    pub fn is_independent_field(&self, parent: Node, name: &str) -> bool {
+        let graph = &self.eval.graph;
+        let label = graph.scalars.texts.find(name).map(Label::regular);
+        let Some(field) = label.and_then(|label| graph.find_arc(graph.deref(parent), label)) else {
+            return false;
+        };
+
+        let is_written_in_place = |conjunct: &Conjunct| {
+            let info = graph.info(conjunct.info);
+            !conjunct.expr.is_datum() && info.via == NO_NODE && info.references == ReferenceId::NONE
+        };
+        let conjuncts = &graph.node(field).conjuncts;
+        !conjuncts.is_empty()
+            && conjuncts.iter().all(is_written_in_place)
+            && !self.eval.report().may_come_from_marked_declaration(parent)
     }
 
     /// Whether a field is part of the given data, or of what is derived from it.

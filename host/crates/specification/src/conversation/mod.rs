@@ -271,6 +271,13 @@ impl CueConversation {
             .errors
             .extend(late.map(|node| evaluator.changed_after_use(node, NO_SPAN)));
 
+        if self.is_validation
+            && let Some(published) = field(PUBLISH)
+        {
+            let checked = output::validate_published(evaluator, published);
+            self.cx.errors.extend(checked.err());
+        }
+
         // Blame the incomplete code that `$publish` depends on. A plan reports the errors when it
         // reads the values.
         let mut published: Vec<_> = field(PUBLISH).into_iter().collect();

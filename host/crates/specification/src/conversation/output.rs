@@ -22,7 +22,7 @@ use crate::names::{qualified, suggestion};
 use crate::nodes::{self, HostKind};
 use crate::settings::PUBLISH;
 use crate::terraform::PROJECT;
-use crate::tree::{Data, Defect, Tree};
+use crate::tree::{Data, Defect, Field, Tree};
 
 /// The outputs that will be read. Their computed attributes must be requested during the
 /// conversation.
@@ -423,10 +423,7 @@ fn read_node(
         && sensitive.contains(&Path::root())
         && let Data::Struct(outputs) = &tree.data
     {
-        sensitive = outputs
-            .iter()
-            .map(|(name, _)| Path::attribute(name.clone()))
-            .collect();
+        sensitive = sensitive_parts_of_outputs(&evaluator.session, node, outputs);
     }
     sensitive.sort();
     if errors.is_empty() {
@@ -439,6 +436,30 @@ fn read_node(
     }
 }
 
+/// The paths to hide if the struct `$publish` at `node` is marked as a whole.
+fn sensitive_parts_of_outputs(session: &Session, node: Node, outputs: &[Field]) -> Vec<Path> {
+    let mut sensitive = Vec::new();
+    for output @ (name, _) in outputs {
+        if session.is_independent_field(node, name) {
+            let scan = ValueScan::of_fields(session, std::slice::from_ref(output));
+            sensitive.extend(scan.sensitive.into_iter().map(|(path, _)| path));
+        } else {
+            sensitive.push(Path::attribute(name.clone()));
+        }
+    }
+    sensitive
+}
+
+/// Checks the names in `$publish` without reading its values. An invalid or incomplete value is
+/// left to the other checks.
+pub(super) fn validate_published(evaluator: &RootEvaluator, node: Node) -> Result<(), Diagnostic> {
+    let published = export_whole(evaluator, node, |_| false);
+    if matches!(published.data, Data::Invalid(_)) {
+        return Ok(());
+    }
+    check_published_names(evaluator, node, &published)
+}
+
 /// Checks that `$publish` is a struct whose keys may be shown. Plans, policies and other roots
 /// refer to an output by its name, so that name cannot be a secret.
 fn check_published_names(
@@ -446,28 +467,27 @@ fn check_published_names(
     node: Node,
     published: &Tree,
 ) -> Result<(), Diagnostic> {
-    let error = |summary: String| {
-        Diagnostic::error("specification.publish", summary).at_known(evaluator.span(node))
-    };
+    let error = |summary: String| Diagnostic::error("specification.publish", summary);
 
     if published.is_unknown() {
         return Ok(());
     }
     let Data::Struct(outputs) = &published.data else {
-        return Err(error(format!(
+        let summary = format!(
             "{PUBLISH} must be a struct of named values, such as {PUBLISH}: network_id: vpc.id"
-        )));
+        );
+        return Err(error(summary).at_known(evaluator.span(node)));
     };
 
-    let has_secret_name = outputs
+    let named_after_secret = outputs
         .iter()
-        .any(|(name, _)| nodes::is_secret_key(&evaluator.session, node, name));
-    if has_secret_name {
+        .find(|(name, _)| nodes::is_secret_key(&evaluator.session, node, name));
+    if let Some((_, output)) = named_after_secret {
         let summary = format!("the name of an output in {PUBLISH} depends on a sensitive value");
         let help = "choose the names yourself: $publish: credentials: login, or $publish: {user: login.user, password: login.password}\n\
-                    if a loop only tests a secret, unmark its condition: if fn.Nonsensitive(value != null)\n\
                     if everybody may read the keys, unmark them: for key in fn.Nonsensitive(fn.Keys(login)) {(key): login[key]}";
         return Err(error(summary)
+            .at_known(evaluator.span(output.node))
             .with_detail("Plans and other roots show the names of outputs.")
             .with_help(help));
     }

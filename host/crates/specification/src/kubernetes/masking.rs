@@ -39,15 +39,10 @@ pub(crate) fn without_secrets(text: &str, sources: &mut SourceMap) -> Option<Str
 /// so only the white space remains.
 pub(super) fn mask_all(text: &str) -> String {
     if may_have_secret(text) {
-        white_space_only(text)
+        masked(text, &vec![true; text.len()])
     } else {
         text.to_owned()
     }
-}
-
-/// Masks all of a text but its white space, and keeps every byte offset.
-pub(crate) fn white_space_only(text: &str) -> String {
-    masked(text, &vec![true; text.len()])
 }
 
 /// Whether a text has `stringData`, or the word `Secret` shortly after `kind`.

@@ -30,7 +30,7 @@ pub(crate) use decoded::DecodedManifests;
 pub(crate) use differences::{EmbeddedText, differences, empty_files};
 pub(crate) use errors::explain_if_in_bundle;
 pub(crate) use hooks::Hooks;
-pub(crate) use masking::{white_space_only, without_secrets};
+pub(crate) use masking::without_secrets;
 pub(crate) use positions::BundlePositions;
 
 const CODE: &str = "specification.bundle";

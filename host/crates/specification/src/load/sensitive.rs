@@ -2,7 +2,6 @@
 //! before anything is evaluated. The evaluator follows it through patterns and references.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 
 use pravo_cue::syntax::ast::{Attribute, Field, File, Space};
 use pravo_diag::{SourceMap, Span};
@@ -53,15 +52,11 @@ pub(super) fn mark(file: &mut File) -> BTreeSet<String> {
     labels
 }
 
-/// The offsets from the start of each field with `@sensitive()` to the end of that attribute.
-pub(super) fn marked_ranges(file: &mut File) -> Vec<Range<u32>> {
-    let mut ranges = Vec::new();
-    file.visit_fields(&mut |field, _| {
-        if let Some(attribute) = written_mark(field) {
-            ranges.push(field.span.start..attribute.span.end);
-        }
-    });
-    ranges
+/// Whether a field or a pattern in a file has `@sensitive()`.
+pub(super) fn is_in_file(file: &mut File) -> bool {
+    let mut is_found = false;
+    file.visit_fields(&mut |field, _| is_found |= written_mark(field).is_some());
+    is_found
 }
 
 /// The `@sensitive()` that is written on a field.

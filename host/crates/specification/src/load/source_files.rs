@@ -124,6 +124,9 @@ impl Reader {
         if may_have_kubernetes_secrets {
             kubernetes::secrets::conceal_literals(&mut file, &mut self.sources);
         }
+        if may_have_secrets && sensitive::is_in_file(&mut file) {
+            self.sources.note_sensitive_field();
+        }
         embed::resolve(self, path, &mut file, &embeds)?;
         if may_have_secrets {
             self.injector

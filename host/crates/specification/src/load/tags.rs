@@ -574,9 +574,10 @@ fn literal(
 
     let value = syntax::read_expression(&mut sources.clone(), request.source_name(), &written).ok();
     // Diagnostics quote the source, so a secret is not kept there.
-    sources.add(
+    let file = sources.add(
         request.source_name(),
         if is_sensitive { SENSITIVE } else { &written },
     );
+    sources.note_data(file);
     value
 }

@@ -16,7 +16,7 @@ use pravo_diag::{Diagnostic, Span, reason};
 
 pub(super) use self::empty::{EmptyEmbed, WrittenEmbed};
 use self::request::{EmbedRequest, FileSelection};
-use super::{Encoding, Read, Reader, data, glob, sensitive};
+use super::{Encoding, Read, Reader, data, glob};
 use crate::kubernetes::{self, Bundle, EmbeddedText};
 use crate::package::BUNDLE;
 use crate::synthetic;
@@ -41,20 +41,13 @@ pub(super) fn resolve(
         return Ok(());
     }
 
-    let sensitive_fields = sensitive::marked_ranges(file);
     let mut embedder = Embedder {
         reader,
         directory: path.parent().unwrap_or(Path::new(".")),
         first_bundle: None,
-        is_sensitive: false,
         errors: Vec::new(),
     };
-    file.visit_fields(&mut |field, _| {
-        embedder.is_sensitive = sensitive_fields
-            .iter()
-            .any(|range| range.contains(&field.span.start));
-        embedder.field(field);
-    });
+    file.visit_fields(&mut |field, _| embedder.field(field));
     if let Some(at) = embedder.first_bundle {
         synthetic::add_import(file, BUNDLE_IMPORT, BUNDLE, at);
     }
@@ -70,8 +63,6 @@ struct Embedder<'r> {
     reader: &'r mut Reader,
     directory: &'r Path,
     first_bundle: Option<Span>,
-    /// Whether the current field, or one around it, has `@sensitive()`.
-    is_sensitive: bool,
     errors: Vec<Diagnostic>,
 }
 
@@ -295,10 +286,10 @@ impl Embedder<'_> {
         }
     }
 
-    /// Decodes a file, and gives it a source in which secrets are masked.
+    /// Decodes a file, and gives it a source in which Secrets are masked.
     ///
-    /// Diagnostics quote sources, so they must not get the real text of a Kubernetes Secret or of a
-    /// sensitive field's file. Masking keeps every byte offset, so the spans in the decoded values stay valid.
+    /// Diagnostics quote sources, so they must not get the real text of a Kubernetes Secret.
+    /// Masking keeps every byte offset, so the spans in the decoded values stay valid.
     fn decode(
         &mut self,
         shown: &Path,
@@ -322,10 +313,8 @@ impl Embedder<'_> {
         let Some(source) = sources.remove_last(file) else {
             return values;
         };
-        let mut masked = kubernetes::without_secrets(source.text(), sources);
-        if self.is_sensitive {
-            masked = Some(kubernetes::white_space_only(source.text()));
-        }
+        sources.note_data(file);
+        let masked = kubernetes::without_secrets(source.text(), sources);
         sources.add(
             source.path(),
             masked
