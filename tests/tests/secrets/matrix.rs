@@ -84,6 +84,7 @@ fn take_step(planted: &mut Planted, step: &str) -> Option<(i32, String)> {
             );
         }
         ("add", stem) => planted.add(stem),
+        ("copy", path) => planted.copy(path),
         ("touch", name) => planted.root.write(name, ""),
         ("remove", prefix) => planted.remove(prefix),
         ("rotate", "") => planted.rotate(),

@@ -111,6 +111,11 @@ impl Planted {
         }
     }
 
+    /// Copies a fixture that is the same for both languages to the same path in the root.
+    pub fn copy(&self, path: &str) {
+        self.root.write(path, fs::read(fixture(path)).unwrap());
+    }
+
     /// Removes the files whose names start with a prefix.
     pub fn remove(&self, prefix: &str) {
         for (path, _) in self.root.files() {

@@ -1,0 +1,3 @@
+package demo
+
+$settings: policies: ["policy"]
