@@ -189,7 +189,8 @@ fn plain(
             evaluated.unfinished()?
         };
         // Without data or an explicit `--concrete`, incomplete values get only the note below.
-        if wrong.is_empty() && concrete.is_none() && !has_data {
+        // JSON has no place for that note, so it lists them.
+        if wrong.is_empty() && concrete.is_none() && !has_data && !arguments.json {
             open |= !unfinished.is_empty();
         } else {
             wrong.extend(unfinished);
@@ -199,7 +200,7 @@ fn plain(
         }
     }
 
-    if open && !arguments.json {
+    if open {
         context.terminal.note(
             "Some values are not concrete: --concrete lists them, and --concrete=false accepts \
              them.",

@@ -297,8 +297,10 @@ impl TreeBuilder<'_> {
                 .collect();
             self.held += TEXT_MEMORY_FACTOR * name.len()
                 + attributes.iter().map(|text| text.len()).sum::<usize>();
+            let is_name_secret = class == Class::Regular && self.session.is_secret_key(node, &name);
             tree.fields.push(Field {
                 name,
+                is_name_secret,
                 class,
                 foreign: self.is_foreign(arc.label, class),
                 constraint,

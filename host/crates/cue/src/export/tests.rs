@@ -12,6 +12,7 @@ fn scalar(value: Value) -> Tree {
 fn field(name: &str, value: Tree) -> Field {
     Field {
         name: name.into(),
+        is_name_secret: false,
         class: Class::of(name),
         foreign: false,
         constraint: None,

@@ -97,6 +97,8 @@ pub enum Constraint {
 pub struct Field {
     /// The label without quotation marks: `a-b`, `#D`, `_h`.
     pub name: Arc<str>,
+    /// Whether the name may come from a secret, so that messages must not show it.
+    pub is_name_secret: bool,
     /// Its class.
     pub class: Class,
     /// Whether it is hidden in another package.

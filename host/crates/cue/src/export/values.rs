@@ -3,9 +3,9 @@
 use pravo_diag::Span;
 
 use super::snapshot::TEXT_MEMORY_FACTOR;
-use super::tree::{Class, Code, Content, Problem, Tree};
+use super::tree::{Class, Code, Content, Field, Problem, Tree};
 use crate::inspect::{Concrete, details};
-use crate::session::{LimitExceeded, Session};
+use crate::session::{LimitExceeded, SENSITIVE_KEY, Session};
 use crate::syntax::ast::Constraint;
 use crate::syntax::literal::quote_label;
 use crate::{Node, Value};
@@ -43,7 +43,7 @@ fn concrete_inside(tree: &Tree) -> Result<Value, Unfit> {
         Content::Struct => {
             let mut fields = Vec::new();
             for field in &tree.fields {
-                let below = |unfit: Unfit| unfit.below(&quote_label(&field.name));
+                let below = |unfit: Unfit| unfit.below(&name_in_path(field));
                 match field.constraint {
                     None if field.class == Class::Regular => {
                         fields.push((field.name.clone(), concrete(&field.value).map_err(below)?))
@@ -201,11 +201,7 @@ fn collect_inside(tree: &Tree, path: &str, out: &mut Vec<Unfinished>) {
         if out.len() >= MAXIMUM_FOUND {
             return;
         }
-        let name = if field.class == Class::Regular {
-            quote_label(&field.name)
-        } else {
-            field.name.to_string()
-        };
+        let name = name_in_path(field);
         let inside = if path.is_empty() {
             name
         } else {
@@ -226,6 +222,17 @@ fn collect_inside(tree: &Tree, path: &str, out: &mut Vec<Unfinished>) {
             }
             (_, None) => collect(&field.value, &inside, out),
         }
+    }
+}
+
+/// The name of a field as the path in a message shows it.
+fn name_in_path(field: &Field) -> String {
+    if field.is_name_secret {
+        quote_label(SENSITIVE_KEY)
+    } else if field.class == Class::Regular {
+        quote_label(&field.name)
+    } else {
+        field.name.to_string()
     }
 }
 

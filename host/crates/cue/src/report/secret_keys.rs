@@ -6,7 +6,7 @@ use super::reporter::ErrorReporter;
 use crate::graph::{Flags, NO_NODE, paths, quote, spans};
 use crate::hosting::Marks;
 use crate::intern::Label;
-use crate::program::Declared;
+use crate::program::{Declared, Expr};
 use crate::rules::references;
 use crate::{Node, Set};
 
@@ -92,7 +92,27 @@ impl ErrorReporter<'_> {
         let data = self.graph.node(field);
         data.parent != NO_NODE
             && !data.flags.contains(Flags::HOSTED)
-            && self.is_secret_key(data.parent, data.label)
+            && (self.is_secret_key(data.parent, data.label)
+                || data.arcs.is_empty() && self.may_be_misread_value(data.parent, data.label))
+    }
+
+    /// Whether a label is a key without a value in an embedded file that may hold secrets. YAML reads
+    /// `{token:abc}`, without a space after the colon, as such a key.
+    fn may_be_misread_value(&self, parent: Node, label: Label) -> bool {
+        let code = self.graph.code();
+        let has_no_value = |declared: &Declared| {
+            matches!(declared, Declared::Field(field)
+                if field.label == label && code.expr(field.slot.value) == Expr::Null)
+        };
+
+        let parent = self.graph.deref(parent);
+        let structs = &self.graph.node(parent).structs;
+        let is_key_without_value = structs
+            .iter()
+            .filter_map(|one| code.struct_literal(one.literal))
+            .filter(|literal| code.unquoted_sources.contains(&literal.span.file))
+            .any(|literal| literal.declarations.iter().any(has_no_value));
+        is_key_without_value && !self.is_spelled_out(parent, label)
     }
 
     /// Whether one of the struct literals of a node declares a field with this label. Literals that
